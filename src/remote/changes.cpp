@@ -114,6 +114,30 @@ Status store_record(Context& c, const shard::Remote& remote, std::optional<uint6
   return {Code::kAborted, "the remote was changed meanwhile: try again"};
 }
 
+// Those that the tier stores, or that wait for it.
+Result<uint64_t> count_bodies(Context& c, const TierReader& reader, const std::string& tier) {
+  const store::RemoteListing states = survey(c, reader);
+  if (!states.complete)
+    return Status(Code::kUnavailable, "not all shards say what the tier stores");
+  uint64_t out = 0;
+  for (const store::RemoteState& state : states.each) {
+    if (state.remote.name == tier) out = std::max({out, state.usage.bodies, state.usage.waiting});
+  }
+  return out;
+}
+
+// What is moved after the operator has copied the tier's objects would be only on the old server.
+Status check_new_address(Context& c, const TierReader& reader, const shard::Remote& remote,
+                         const shard::Remote& old) {
+  if (old.kind != Kind::kTier || old.paused || remote.urls == old.urls) return {};
+  const Result<uint64_t> bodies = count_bodies(c, reader, old.name);
+  if (bodies.ok() && *bodies == 0) return {};
+  return cannot(fmt::format(
+      "the tier is not paused, so its newest objects may be only at the present address: run "
+      "\"drumlin admin tier pause {}\", copy them, set the address, and resume",
+      old.name));
+}
+
 Status check_unused(Context& c, const TierReader& reader, const shard::Remote& remote) {
   store::ListBuckets list;
   for (bool more = true; more;) {
@@ -127,17 +151,10 @@ Status check_unused(Context& c, const TierReader& reader, const shard::Remote& r
     more = page.truncated;
   }
   if (remote.kind != Kind::kTier) return {};
-  const store::RemoteListing states = survey(c, reader);
-  if (!states.complete) return {Code::kUnavailable, "not all shards say what the tier stores"};
-  for (const store::RemoteState& state : states.each) {
-    const uint64_t bodies = std::max(state.usage.bodies, state.usage.waiting);
-    if (state.remote.name != remote.name || bodies == 0) continue;
-    return cannot(
-        fmt::format("{} objects or parts belong there: delete them, or move them to "
-                    "another tier",
-                    bodies));
-  }
-  return {};
+  DRUMLIN_ASSIGN(const uint64_t bodies, count_bodies(c, reader, remote.name));
+  if (bodies == 0) return {};
+  return cannot(fmt::format(
+      "{} objects or parts belong there: delete them, or move them to another tier", bodies));
 }
 
 Status remove_remote(Context& c, const Entry& old) {
@@ -220,6 +237,7 @@ Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::Ch
   if (request.checks && !old) DRUMLIN_TRY(check_predecessor(c, reader, remote));
   if (request.checks && !(old && connects_alike(remote, old->record)))
     DRUMLIN_TRY(try_remote(c, remote));
+  if (old) DRUMLIN_TRY(check_new_address(c, reader, remote, old->record));
   if (!request.dry_run) DRUMLIN_TRY(store_record(c, remote, old ? old->version : 0));
   return old ? ChangeOutcome::kChanged : ChangeOutcome::kCreated;
 }

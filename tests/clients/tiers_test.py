@@ -306,6 +306,24 @@ class BadDays(WithTiers):
             "admin", "tier", "set", "COLD", other.nodes[0].s3, f"--access-key={keys['access_key']}",
             f"--secret-key={keys['secret_key']}", code=1))
 
+    def test_a_new_address_needs_a_pause(self) -> None:
+        self.start_with_tier()
+        self.move("k")
+        other = self.start()
+        other.s3().create_bucket(Bucket="cold")
+        [name] = keys_in(self.theirs, "cold")
+        other.s3().put_object(Bucket="cold", Key=name, Body=read(self.theirs, "cold", name))
+        keys = other.cluster.keys
+        change = ("admin", "tier", "set", "COLD", other.nodes[0].s3, f"--access-key={keys['access_key']}",
+                  f"--secret-key={keys['secret_key']}")
+        for flags in ((), ("--no-check",)):
+            self.assertIn("tier pause COLD", self.drumlin(*change, *flags, code=1))
+        self.drumlin("admin", "tier", "pause", "COLD")
+        self.drumlin(*change)
+        self.drumlin("admin", "tier", "resume", "COLD")
+        self.minio.stop()
+        self.assertTrue(read(self.s3, "data", "k") == content(0))
+
     def test_no_node_moves_to_the_former_address(self) -> None:
         other = self.enterContext(Minio())
         other.s3().create_bucket(Bucket="cold")
