@@ -17,12 +17,34 @@
 namespace drumlin::backup {
 namespace {
 
+// What the changes between a cut and the moment show of their bucket's settings, whose own changes
+// the backup does not have.
+struct SettingsSeen {
+  bool versioned = false;
+  bool locked = false;
+  // The time of the last write, and whether its version got an id.
+  std::optional<std::pair<WallTime, bool>> last_write = {};
+
+  void add(const Version& change) {
+    const shard::ObjectRecord& object = change.object;
+    versioned = versioned || object.id != 0 || change.what == Version::What::kMarker;
+    locked = locked || object.attributes.lock != shard::ObjectLock();
+    const bool writes =
+        change.what == Version::What::kObject || change.what == Version::What::kMarker;
+    // An imported or restored version has an older date, and may be "null" in any bucket.
+    if (!writes || object.modified != change.time) return;
+    const std::pair write(change.time, object.id != 0);
+    last_write = std::max(last_write.value_or(write), write);
+  }
+};
+
 struct BucketPlan {
   std::string source;                      // its name in the backup
   shard::BucketRecord record;              // as it will be restored
   std::vector<std::vector<Extent>> pages;  // of each partition, up to the cut, the latest first
   bool has_scan = false;
   const SavedBucket* next = nullptr;  // with changes that may belong to the moment
+  SettingsSeen seen = {};
 };
 
 // The last cut up to that time.
@@ -49,23 +71,14 @@ uint64_t owner_among(const shard::GetUsersReply& now, const shard::GetUsersReply
   return is == now.users->end() ? shard::kRootUser : is->id;
 }
 
-// A version after the cut can show that versioning or object lock had been enabled by then.
-void configure_for(const Version& version, BucketPlan& plan) {
-  shard::Pairs& configuration = plan.record.configuration;
-  const auto take_versioning = [&] {
-    std::erase_if(configuration,
-                  [](const auto& item) { return item.first == shard::kVersioningItem; });
-    configuration.emplace_back(shard::kVersioningItem,
-                               plan.next->record.setting(shard::kVersioningItem));
-  };
-  const bool versioned = version.object.id != 0 || version.what == Version::What::kMarker;
-  if (versioned && plan.record.versioning() == shard::Versioning::kNever) take_versioning();
-  const bool locked = version.object.attributes.lock != shard::ObjectLock();
-  if (locked && plan.record.setting(shard::kObjectLockItem).empty()) {
-    take_versioning();
-    // Without the default retention of the next cut, which may be from after the moment.
-    configuration.emplace_back(shard::kObjectLockItem, "Enabled");
-  }
+shard::Versioning versioning_at_moment(const BucketPlan& plan) {
+  using enum shard::Versioning;
+  const shard::Versioning before = plan.record.versioning();
+  if (before == kNever && !plan.seen.versioned) return kNever;
+  // A "null" object may be from before versioning began, and seem later by another shard's clock.
+  if (before == kNever && plan.next->record.versioning() == kEnabled) return kEnabled;
+  if (plan.seen.last_write) return plan.seen.last_write->second ? kEnabled : kSuspended;
+  return before == kNever ? kEnabled : before;
 }
 
 class Restorer {
@@ -238,7 +251,35 @@ class Restorer {
         if (plan.next != nullptr) DRUMLIN_TRY(extend_moment(plan, grown));
       }
     }
+    for (BucketPlan& plan : plans_) {
+      if (plan.next != nullptr) configure_for_moment(plan);
+    }
     return {};
+  }
+
+  void configure_for_moment(BucketPlan& plan) const {
+    using enum shard::Versioning;
+    shard::BucketRecord& record = plan.record;
+    // Without the default retention of the next cut, which may be from after the moment.
+    if (plan.seen.locked && record.setting(shard::kObjectLockItem).empty())
+      record.configuration.emplace_back(shard::kObjectLockItem, "Enabled");
+    const auto has = [&](std::string_view item) {
+      return !record.setting(item).empty() && restores(std::string(item));
+    };
+    const bool needs_ids = has(shard::kObjectLockItem) || has(shard::kReplicationItem);
+    const shard::Versioning state = needs_ids ? kEnabled : versioning_at_moment(plan);
+    if (state == record.versioning() && state == plan.next->record.versioning()) return;
+    const std::string_view name =
+        state == kEnabled ? shard::kVersioningEnabled : shard::kVersioningSuspended;
+    report(
+        fmt::format("the versioning of {} changed between the cuts {} and {}, and is restored "
+                    "as {}: check it",
+                    display_name(plan.source), cut_.number, next_->number,
+                    state == kNever ? "never enabled" : name));
+    if (state == kNever) return;
+    std::erase_if(record.configuration,
+                  [](const auto& item) { return item.first == shard::kVersioningItem; });
+    record.configuration.emplace_back(shard::kVersioningItem, name);
   }
 
   Status extend_moment(BucketPlan& plan, bool& grown) {
@@ -246,9 +287,8 @@ class Restorer {
       for (const Extent& extent : partition.pages) {
         DRUMLIN_ASSIGN(const Page page, read_page(medium_, extent));
         for (const SavedVersion& change : page.versions) {
-          if (!moment_.extend(plan.source, change.version)) continue;
-          grown = true;
-          configure_for(change.version, plan);
+          if (moment_.extend(plan.source, change.version)) grown = true;
+          if (moment_.includes(plan.source, change.version)) plan.seen.add(change.version);
         }
       }
     }

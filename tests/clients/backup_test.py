@@ -15,6 +15,7 @@ import time
 import typing
 import unittest
 
+from imported_versions_test import send
 from with_api import Json, WithApi, call_api, eventually
 from world import BINARY, World
 
@@ -208,6 +209,23 @@ class Backups(WithApi):
         self.put("k", b"other", Bucket=name["Bucket"])
         self.assertEqual(self.alice.get_object(**name, VersionId="null")["Body"].read(), b"body")
         self.assertEqual(self.alice.get_object_legal_hold(**name, VersionId="null")["LegalHold"], {"Status": "ON"})
+
+    def test_a_moment_has_the_versioning_of_its_last_write(self) -> None:
+        moments = []
+        for states in (["Enabled", "Suspended"], ["Enabled"], ["Suspended", "Enabled"]):
+            self.drumlin("backup", "--bucket", self.name)
+            for state in states:
+                self.versioning(state)
+                self.put("k")
+                if state == "Enabled":
+                    send(self.root.put_object, "2020-01-01T00:00:00Z", "null", Bucket=self.name, Key="imported")
+                moments.append((datetime.datetime.now().astimezone().isoformat(), state))
+                time.sleep(0.01)  # a moment is a millisecond long
+        self.drumlin("backup")
+        for number, (at, state) in enumerate(moments):
+            with self.subTest(number):
+                self.drumlin("restore", "--at", at, "--bucket", f"{self.name}={self.name}-{number}")
+                self.assertEqual(self.alice.get_bucket_versioning(Bucket=f"{self.name}-{number}")["Status"], state)
 
     def test_new_users_get_no_id_of_a_user_of_the_moment(self) -> None:
         def new_id(world: World, name: str) -> str:
