@@ -6,9 +6,12 @@
 #include <bit>
 
 #include "base/tenant.h"
+#include "salvage/owners.h"
 #include "shard/apply.h"
 #include "shard/buckets/namespaces.h"
+#include "shard/objects/versions.h"
 #include "shard/placement.h"
+#include "shard/recovery/settings.h"
 #include "shard/users/codec.h"
 
 namespace drumlin::salvage {
@@ -22,6 +25,7 @@ bool is_later(const shard::State& state, uint64_t incarnation) {
 }
 
 constexpr uint32_t kPartitionsOfBucket = 16;
+constexpr size_t kSampleKeys = 4;  // of a partition
 
 Status rebuild_user_indexes(ShardRows& rows) {
   const shard::Keys& keys = rows.keys;
@@ -75,13 +79,41 @@ uint32_t Catalogue::partition_in(const std::string& bucket, uint32_t shard) cons
   return (shard + shards_ - shard::shard_of_partition(bucket, 0, shards_)) % shards_;
 }
 
+void Catalogue::add_objects(uint32_t shard, const RecoveredState& state) {
+  const shard::Keys keys(shard, 0);
+  const std::string objects = keys.all_objects().substr(shard::Keys::kPrefixBytes);
+  const std::string versions = keys.all_versions().substr(shard::Keys::kPrefixBytes);
+  const auto add = [&](uint64_t incarnation, std::string_view key,
+                       const shard::ObjectRecord& object) {
+    std::set<std::string>& sample = sample_keys_[incarnation][shard];
+    if (sample.size() < kSampleKeys) sample.emplace(key);
+    if (object.attributes.lock != shard::ObjectLock()) locked_.insert(incarnation);
+  };
+  for (const auto& [key, row] : state.rows) {
+    if (row.value && key.starts_with(objects)) {
+      const auto object = decode_value<shard::ObjectRecord>(*row.value, "object");
+      Reader rest(std::string_view(key).substr(objects.size()));
+      const uint64_t incarnation = rest.u64_be();
+      if (object.ok()) add(incarnation, rest.rest(), *object);
+    } else if (row.value && key.starts_with(versions)) {
+      const auto kept = decode_value<shard::KeptVersion>(*row.value, "version");
+      if (!kept.ok()) continue;
+      const NumberedKey at(Reader(std::string_view(key).substr(versions.size())));
+      add(at.incarnation, at.key, kept->object);
+    }
+  }
+}
+
 Status Catalogue::add_partitions(const OldStores::Store& store) {
   const auto age = [](const shard::BucketRow& row) {
     return std::tuple(row.incarnation, row.epoch, row.state == shard::RowState::kTombstone);
   };
   for (const auto& [number, generations] : store.generations) {
     DRUMLIN_ASSIGN(auto state, read_recovered_state(store, number));
-    if (state) gaps_.emplace(number, std::move(state->gaps));
+    if (state) {
+      add_objects(number, *state);
+      gaps_.emplace(number, std::move(state->gaps));
+    }
     for (const uint32_t generation : generations) {
       const std::string prefix = shard::Keys(number, generation).row("");
       const auto note = [&, shard = number](const kv::DamagedStore::Row& stored) {
@@ -111,30 +143,54 @@ bool Catalogue::may_have_lost_row(const std::string& bucket, uint32_t partition)
   });
 }
 
-// A restore can choose any number. A usual one (1, 4, 16, 64 or 256) is more likely only if the
-// rows of all further partitions may be lost.
-uint32_t Catalogue::likely_partitions(const std::string& bucket, uint32_t seen) const {
-  uint32_t usual = shard::is_namespace(bucket) ? 1 : kPartitionsOfBucket;
-  while (usual < seen)
-    usual *= 4;
-  usual = std::min(usual, shards_);
-  for (uint32_t partition = seen; partition < usual; ++partition) {
-    if (!may_have_lost_row(bucket, partition)) return seen;
+bool Catalogue::finds_keys(const std::string& bucket, uint64_t incarnation,
+                           uint32_t partitions) const {
+  const auto samples = sample_keys_.find(incarnation);
+  if (samples == sample_keys_.end()) return true;
+  for (const auto& [shard, keys] : samples->second) {
+    for (const std::string& key : keys) {
+      if (shard::shard_of(bucket, key, partitions, shards_) != shard) return false;
+    }
   }
-  return usual;
+  return true;
+}
+
+// A restore can choose any number, and with a wrong one clients look for keys in the wrong shards.
+// Where keys do not decide, a usual one (1, 4, 16, 64 or 256) is more likely only if the rows of
+// all further partitions may be lost.
+uint32_t Catalogue::likely_partitions(const std::string& bucket,
+                                      const Partitions& partitions) const {
+  const uint32_t seen = partitions.highest + 1;
+  uint32_t likely = shard::is_namespace(bucket) ? 1 : kPartitionsOfBucket;
+  while (likely < seen)
+    likely *= 4;
+  likely = std::min(likely, shards_);
+  for (uint32_t partition = seen; partition < likely; ++partition) {
+    if (!may_have_lost_row(bucket, partition)) likely = seen;
+  }
+  const uint64_t incarnation = partitions.row.incarnation;
+  if (finds_keys(bucket, incarnation, likely)) return likely;
+  for (uint32_t count = seen; count <= shards_; ++count) {
+    if (finds_keys(bucket, incarnation, count)) return count;
+  }
+  return likely;
+}
+
+// Without object lock, versioning could be suspended, and a write replace a locked "null" version.
+void Catalogue::take_settings(shard::BucketRecord& record, const shard::BucketRow& row) const {
+  shard::take_settings(record, row);
+  if (locked_.contains(row.incarnation) && record.versioning() == shard::Versioning::kEnabled &&
+      record.setting(shard::kObjectLockItem).empty()) {
+    record.configuration.emplace_back(shard::kObjectLockItem, "Enabled");
+  }
 }
 
 shard::BucketRecord Catalogue::record_of(const std::string& bucket,
                                          const Partitions& partitions) const {
   const shard::BucketRow& row = partitions.row;
-  const uint32_t count = likely_partitions(bucket, partitions.highest + 1);
-  shard::BucketRecord record{bucket, row.incarnation, count, row.epoch,
-                             shard::BucketState::kActive};
-  if (row.versioning != shard::Versioning::kNever) {
-    const bool enabled = row.versioning == shard::Versioning::kEnabled;
-    record.configuration.emplace_back(
-        shard::kVersioningItem, enabled ? shard::kVersioningEnabled : shard::kVersioningSuspended);
-  }
+  shard::BucketRecord record{bucket, row.incarnation, likely_partitions(bucket, partitions),
+                             row.epoch, shard::BucketState::kActive};
+  take_settings(record, row);
   return record;
 }
 
@@ -151,7 +207,10 @@ Status Catalogue::add_records(ShardRows& rows, std::vector<std::string>& notes) 
     } else if (record->incarnation == row.incarnation && record->epoch < row.epoch) {
       record->epoch = row.epoch;
       record->state = shard::BucketState::kActive;
-      notes.push_back(fmt::format("bucket {}: its settings are outdated; set them again", name));
+      take_settings(*record, row);
+      notes.push_back(fmt::format(
+          "bucket {}: its settings are outdated, and it has no lifecycle rules now; set them again",
+          name));
     }
     rows.put(rows.keys.record(name), *record);
   }
@@ -185,10 +244,8 @@ Status Catalogue::add_bucket_rows(ShardRows& rows) const {
   std::map<std::string, shard::BucketRecord> buckets = records_;
   for (const auto& [name, partitions] : partitions_) {
     if (partitions.row.state != shard::RowState::kOpen) continue;
-    const auto [known, fresh] = buckets.try_emplace(name, record_of(name, partitions));
-    if (known->second.incarnation < partitions.row.incarnation) {
-      known->second = record_of(name, partitions);
-    }
+    shard::BucketRecord& known = buckets[name];
+    if (known.incarnation < partitions.row.incarnation) known = record_of(name, partitions);
   }
   for (const auto& [name, bucket] : buckets) {
     const bool visible = bucket.state != shard::BucketState::kCreating &&

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ class Catalogue {
  public:
   explicit Catalogue(uint32_t shards) : shards_(shards) {}
 
-  // Collects the bucket rows of all shards in the store. Call it first. Blocks.
+  // Collects what the shards in the store show of their buckets. Call it first. Blocks.
   Status add_partitions(const OldStores::Store& store);
   // Takes the records from the merged rows of shard 0. If those are not exact, it adds the records
   // that are missing, rebuilds the indexes of users, and returns notes for the operator.
@@ -33,15 +34,21 @@ class Catalogue {
     shard::BucketRow row;
     uint32_t highest = 0;  // number of a partition that has a row
   };
+  void add_objects(uint32_t shard, const RecoveredState& state);
   uint32_t partition_in(const std::string& bucket, uint32_t shard) const;
   bool may_have_lost_row(const std::string& bucket, uint32_t partition) const;
-  uint32_t likely_partitions(const std::string& bucket, uint32_t seen) const;
+  bool finds_keys(const std::string& bucket, uint64_t incarnation, uint32_t partitions) const;
+  uint32_t likely_partitions(const std::string& bucket, const Partitions& partitions) const;
+  void take_settings(shard::BucketRecord& record, const shard::BucketRow& row) const;
   shard::BucketRecord record_of(const std::string& bucket, const Partitions& partitions) const;
   Status add_records(ShardRows& rows, std::vector<std::string>& notes) const;
 
   const uint32_t shards_;
   std::map<std::string, Partitions> partitions_;
   std::multimap<uint32_t, std::vector<Gap>> gaps_;  // by shard, of each store that has it
+  // By incarnation and shard: a few keys of objects.
+  std::map<uint64_t, std::map<uint32_t, std::set<std::string>>> sample_keys_;
+  std::set<uint64_t> locked_;  // the incarnations that have a version with an object lock
   std::map<std::string, shard::BucketRecord> records_;
   bool complete_ = false;
 };

@@ -235,24 +235,54 @@ class SingleNode(Drill):
         self.assertEqual(admin(node, "compact", "--waste", "1").returncode, 0)
         self.assertEqual(self.unreadable(), [key for key in missing if key != "small-020"])
 
-    def test_a_bucket_without_its_record_keeps_an_unusual_number_of_partitions(self) -> None:
-        self.world = self.enterContext(World(1, SHORT_LOG | {"cluster.shards": "16"}))
-        self.objects = SMALL
-        node, s3 = self.world.nodes[0], self.world.s3()
-        place = self.enterContext(tempfile.TemporaryDirectory())
-        s3.create_bucket(Bucket="other")
-        for words in (["backup", place], ["restore", place, "--bucket", "other=drill", "--partitions", "3"]):
-            subprocess.run([BINARY, *words, "--config", node.config], check=True, capture_output=True)
+    def lose_record(self, bucket: str) -> None:
         mark = hashlib.md5(body_of("record", 1)).hexdigest()  # by which flip_row_of() finds the record
-        s3.put_bucket_tagging(Bucket="drill", Tagging={"TagSet": [{"Key": "mark", "Value": mark}]})
-        for key, size in SMALL.items():
-            for bucket in ("drill", "other"):
-                s3.put_object(Bucket=bucket, Key=key, Body=body_of(key, size))
+        s3 = self.world.s3()
+        s3.put_bucket_tagging(Bucket=bucket, Tagging={"TagSet": [{"Key": "mark", "Value": mark}]})
+        for key, size in SMALL.items():  # until the log is truncated
+            s3.put_object(Bucket="other", Key=key, Body=body_of(key, size))
         self.stop()
-        flip_row_of(node, "record", 1)
-        self.assertIn("bucket drill: its settings are lost", self.salvage(node).stdout)
+        flip_row_of(self.world.nodes[0], "record", 1)
+        self.assertIn(f"bucket {bucket}: its settings are lost", self.salvage(self.world.nodes[0]).stdout)
         self.world.cluster.start()
-        self.assertEqual(self.unreadable(), [])
+
+    def test_a_bucket_without_its_record_keeps_an_unusual_number_of_partitions(self) -> None:
+        # With 4 shards, a fourth partition would be in shard 0, so its row could be lost with the record.
+        for shards in ("16", "4"):
+            with self.subTest(shards), World(1, SHORT_LOG | {"cluster.shards": shards}) as self.world:
+                s3 = self.world.s3()
+                place = self.enterContext(tempfile.TemporaryDirectory())
+                s3.create_bucket(Bucket="other")
+                for words in (["backup", place], ["restore", place, "--bucket", "other=three", "--partitions", "3"]):
+                    subprocess.run([BINARY, *words, "--config", self.world.nodes[0].config], check=True,
+                                   capture_output=True)
+                keys = list(SMALL)[:20]
+                for key in keys:
+                    s3.put_object(Bucket="three", Key=key)
+                self.lose_record("three")
+                for key in keys:
+                    self.world.s3(retries=5).head_object(Bucket="three", Key=key)
+
+    def test_a_bucket_without_its_record_keeps_its_object_lock(self) -> None:
+        self.world = self.enterContext(World(1, SHORT_LOG | {"cluster.shards": "4"}))
+        s3 = self.world.s3()
+        s3.create_bucket(Bucket="other")
+        s3.create_bucket(Bucket="held")
+        keys = list(SMALL)[:8]
+        for key in keys:
+            s3.put_object(Bucket="held", Key=key)
+        s3.put_bucket_versioning(Bucket="held", VersioningConfiguration={"Status": "Enabled"})
+        s3.put_object_lock_configuration(Bucket="held", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        for key in keys:
+            s3.put_object_legal_hold(Bucket="held", Key=key, LegalHold={"Status": "ON"})
+        retained = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 2}}}
+        s3.create_bucket(Bucket="kept", ObjectLockEnabledForBucket=True)
+        s3.put_object_lock_configuration(Bucket="kept", ObjectLockConfiguration=retained)
+        self.lose_record("held")
+        s3 = self.world.s3(retries=5)
+        with self.subTest("held"), self.assertRaisesRegex(botocore.exceptions.ClientError, "InvalidBucketState"):
+            s3.put_bucket_versioning(Bucket="held", VersioningConfiguration={"Status": "Suspended"})
+        self.assertEqual(s3.get_object_lock_configuration(Bucket="kept")["ObjectLockConfiguration"], retained)
 
     def lose_all_rows(self, engine: str) -> Node:
         self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})

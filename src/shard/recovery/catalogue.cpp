@@ -9,6 +9,7 @@
 #include "shard/large/codec.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
+#include "shard/recovery/settings.h"
 #include "shard/state.h"
 #include "shard/users/codec.h"
 
@@ -54,27 +55,6 @@ uint32_t likely_partitions(const std::string& bucket, uint32_t min,
     if (min <= usual && usual <= max) return usual;
   }
   return min;
-}
-
-void set_item(BucketRecord& record, std::string_view item, std::string_view value) {
-  std::erase_if(record.configuration, [&](const auto& each) { return each.first == item; });
-  if (!value.empty()) record.configuration.emplace_back(item, value);
-}
-
-// Rows know the settings that protect versions. Older values of these could lose objects.
-void take_settings(BucketRecord& record, const BucketRow& row) {
-  set_item(record, kLifecycleItem, {});
-  if (row.versioning != Versioning::kNever) {
-    set_item(record, kVersioningItem,
-             row.versioning == Versioning::kEnabled ? kVersioningEnabled : kVersioningSuspended);
-  }
-  if (row.retention == retention_in(record.setting(kObjectLockItem))) return;
-  std::string lock = "Enabled";
-  if (row.retention.mode != ObjectLock::Mode::kNone) {
-    lock += row.retention.mode == ObjectLock::Mode::kCompliance ? " COMPLIANCE " : " GOVERNANCE ";
-    lock += std::to_string(row.retention.days) + " Days";
-  }
-  set_item(record, kObjectLockItem, lock);
 }
 
 void reopen_after(BucketRecord& record, const RowsOfBucket& rows) {

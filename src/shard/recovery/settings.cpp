@@ -1,0 +1,32 @@
+#include "shard/recovery/settings.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace drumlin::shard {
+namespace {
+
+void set_item(BucketRecord& record, std::string_view item, std::string_view value) {
+  std::erase_if(record.configuration, [&](const auto& each) { return each.first == item; });
+  if (!value.empty()) record.configuration.emplace_back(item, value);
+}
+
+}  // namespace
+
+void take_settings(BucketRecord& record, const BucketRow& row) {
+  set_item(record, kLifecycleItem, {});
+  if (row.versioning != Versioning::kNever) {
+    set_item(record, kVersioningItem,
+             row.versioning == Versioning::kEnabled ? kVersioningEnabled : kVersioningSuspended);
+  }
+  if (row.retention == retention_in(record.setting(kObjectLockItem))) return;
+  std::string lock = "Enabled";
+  if (row.retention.mode != ObjectLock::Mode::kNone) {
+    lock += row.retention.mode == ObjectLock::Mode::kCompliance ? " COMPLIANCE " : " GOVERNANCE ";
+    lock += std::to_string(row.retention.days) + " Days";
+  }
+  set_item(record, kObjectLockItem, lock);
+}
+
+}  // namespace drumlin::shard
