@@ -10,6 +10,7 @@
 #include "bodies/log/format.h"
 #include "runtime/read_file.h"
 #include "shard/command.h"
+#include "shard/site/items.h"
 #include "wal/salvage.h"
 
 namespace drumlin::salvage {
@@ -19,10 +20,22 @@ using bodies::KvBodyStore;
 
 struct LoggedWrite {
   uint64_t incarnation;
-  std::string_view key;
-  std::string_view etag;  // values of namespaces have none
+  std::string key;
+  std::string etag;  // values of namespaces have none
   std::string_view body;
 };
+
+// A standby's log has the bodies in these commands.
+void add_staged_writes(const shard::Stage& stage, std::vector<LoggedWrite>& writes) {
+  for (const shard::SiteItem& item : stage.items) {
+    if (!item.value || shard::kind_of_item(item.name) != shard::ItemKind::kVersion) continue;
+    const auto name = shard::VersionName::parse(item.name);
+    const auto version = shard::VersionItem::decode(*item.value, name.id);
+    if (version.ok())
+      writes.push_back(
+          {name.incarnation, name.key, version->kept.object.attributes.etag, item.bytes});
+  }
+}
 
 // The owner's body in a logged command. Refused operations take no ordinal, so the ordinal only
 // excludes the first writes. If several bodies fit, the command does not say which one was stored.
@@ -35,6 +48,8 @@ std::optional<Blob> body_in(const FileSpan& stored, const Owner& owner) {
     writes.push_back({put.incarnation, put.key, put.attributes.etag, put.body});
   };
   if (const shard::Put* put = shard::put_of(command->payload)) add(*put);
+  if (const auto* stage = get_if<shard::Stage>(&command->payload))
+    add_staged_writes(*stage, writes);
   command->payload.visit([&](const auto& payload) {
     if constexpr (requires { payload.operations; }) {
       for (const shard::Operation& op : payload.operations) {

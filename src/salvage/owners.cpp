@@ -64,20 +64,16 @@ class OwnerList {
                        !object.attributes.seal.empty(), object.attributes.etag, incarnation});
   }
   Status add_staged() {
-    const std::string name = "an object of the primary that is not published yet";
     DRUMLIN_TRY(rows_.each<shard::StagedItem>(
         keys_.all_staged(), [&](const std::string& row, Reader rest, const auto& item) -> Status {
-          DRUMLIN_ASSIGN(const auto owned, shard::body_of_staged(rest.rest(), item));
+          DRUMLIN_ASSIGN(const auto owned, shard::body_of_staged(Reader(rest).rest(), item));
           if (!owned) return {};
-          owners_.push_back({row,
-                             name,
-                             {},
-                             owned->body,
-                             owned->body_bytes(),
-                             !owned->attributes.seal.empty(),
-                             owned->attributes.etag});
+          rest.u64_be();  // the generation
+          const auto name = shard::VersionName::parse(rest.rest());
+          add(row, name.incarnation, name.key, ", of the primary and not published yet", *owned);
           return {};
         }));
+    const std::string name = "an object of the primary that is not published yet";
     return rows_.each<shard::CopiedPart>(
         keys_.all_copied(), [&](const std::string& row, Reader, const shard::CopiedPart& copy) {
           const shard::BodyId body{keys_.shard(), copy.body, shard::BodyKind::kLarge, 0};

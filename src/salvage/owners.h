@@ -1,5 +1,5 @@
 // Owners: the rows of a shard that own bodies, which are objects, versions, bodies held for
-// backups, prepared writes and parts of uploads.
+// backups, prepared writes, what a standby has staged, and parts of uploads.
 #pragma once
 
 #include <map>

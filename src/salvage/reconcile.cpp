@@ -15,6 +15,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/objects/versions.h"
+#include "shard/site/items.h"
 #include "shard/tiers/rows.h"
 #include "shard/txn/codec.h"
 
@@ -149,9 +150,28 @@ class Reconciler {
     return out;
   }
 
+  // A staged version that only changes attributes leaves its body to the published one. If that is
+  // lost, the staged one must keep the body, or it would be published without bytes.
+  Status pass_bodies_to_staged() {
+    return rows_.each<shard::StagedItem>(
+        keys_.all_staged(), [&](const std::string& row, Reader rest, auto staged) -> Status {
+          if (std::exchange(staged.owns_body, true)) return {};
+          DRUMLIN_ASSIGN(const auto object, shard::body_of_staged(Reader(rest).rest(), staged));
+          if (!object || object->body_bytes() == 0) return {};
+          rest.u64_be();  // the generation
+          const auto name = shard::VersionName::parse(rest.rest());
+          DRUMLIN_ASSIGN(
+              const auto published,
+              shard::find_version(rows_.view(), keys_, name.incarnation, name.key, name.id));
+          if (!published || published->version.object.body != object->body) rows_.put(row, staged);
+          return {};
+        });
+  }
+
   // Each body gets exactly one owner, besides the lists that extend it. A second one is an outdated
   // row, or a copy that a replay made.
   Status reconcile_bodies() {
+    DRUMLIN_TRY(pass_bodies_to_staged());
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows_));
     std::set<std::string> used;  // keys of owners and of descriptions
     std::set<shard::BodyId> owned;

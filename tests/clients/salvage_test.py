@@ -379,6 +379,23 @@ class Sites(WithSites):
         self.refused(self.sites.follow(self.first.cluster), "may have the last copies")
         self.api(self.first, 200, "GET", "/v1/kv/keys/later")
 
+    def test_the_small_bodies_of_a_standby_are_found_in_its_log(self) -> None:
+        self.start(settings={"cluster.shards": "1"})
+        s3 = self.first.s3()
+        s3.create_bucket(Bucket="drill")
+        bodies = {f"{size}-{n}": body_of(str(n), size) for size in (100, 20_000) for n in range(3)}
+        for key, body in bodies.items():
+            s3.put_object(Bucket="drill", Key=key, Body=body)
+        self.follow(self.second)
+        self.catch_up(self.second)
+        self.second.cluster.stop()
+        for path in glob.glob(os.path.join(self.second.nodes[0].data, "kv", "*")):
+            os.remove(path)
+        self.assertIn(f"Restored {len(bodies)} objects", self.succeeded(self.drumlin(self.second, "admin", "salvage")))
+        self.second.cluster.start()
+        for key, body in bodies.items():
+            self.assertEqual(self.second.s3(retries=5).get_object(Bucket="drill", Key=key)["Body"].read(), body)
+
     def promote_without_loss(self) -> None:
         self.catch_up(self.second)
         self.site(self.second, "promote")

@@ -1,0 +1,1 @@
+drumlin_test(NAME reconcile_test DEPS salvage)

@@ -1,0 +1,64 @@
+// Rows that have lost others on which they rely. Whole salvages are tested by
+// tests/clients/salvage_test.py and in the simulator.
+#include "salvage/reconcile.h"
+
+#include <gtest/gtest.h>
+
+#include "salvage/owners.h"
+#include "shard/large/codec.h"
+#include "shard/site/items.h"
+
+namespace drumlin::salvage {
+namespace {
+
+// A standby has staged new attributes for an object with a large body.
+struct StagedAttributes : testing::Test {
+  static constexpr uint64_t kIncarnation = 3;
+  static constexpr uint64_t kBody = 7;
+
+  StagedAttributes() {
+    object.size = 10;
+    object.body = {1, kBody, shard::BodyKind::kLarge, 0};
+    rows.state.site.role = shard::SiteRole::kStandby;
+    rows.put(rows.keys.row("b"), shard::BucketRow{kIncarnation});
+    rows.put(rows.keys.large_body(kBody), shard::LargeBody{kBody, 10, 10, {0}});
+    rows.put(staged, shard::StagedItem{encode_value(shard::VersionItem{{object}, true})});
+  }
+  std::vector<std::string> owners_after_reconcile() {
+    const auto no_chunks = [](uint64_t, uint64_t, bool) { return std::nullopt; };
+    EXPECT_TRUE(reconcile(merged, no_chunks, losses).ok());
+    const auto owners = owners_in(rows);
+    std::vector<std::string> out;
+    for (const Owner& owner : owners.value())
+      out.push_back(owner.row);
+    return out;
+  }
+
+  Merged merged{1};
+  ShardRows& rows = merged.rows;
+  const std::string staged = rows.keys.staged(0) + shard::VersionName{kIncarnation, "k", 0}.text();
+  shard::ObjectRecord object;
+  Losses losses;
+};
+
+TEST_F(StagedAttributes, LeaveTheBodyToThePublishedVersion) {
+  const std::string published = rows.keys.object(kIncarnation, "k");
+  rows.put(published, object);
+  EXPECT_EQ(owners_after_reconcile(), std::vector{published});
+  EXPECT_TRUE(rows.has(staged));
+}
+
+TEST_F(StagedAttributes, KeepTheBodyIfThePublishedVersionIsLost) {
+  EXPECT_EQ(owners_after_reconcile(), std::vector{staged});
+  EXPECT_TRUE(rows.has(rows.keys.large_body(kBody)));
+}
+
+TEST_F(StagedAttributes, AreReportedAndRemovedIfTheBodyIsLostToo) {
+  rows.remove(rows.keys.large_body(kBody));
+  EXPECT_TRUE(owners_after_reconcile().empty());
+  EXPECT_FALSE(rows.has(staged));
+  EXPECT_EQ(losses.objects, std::vector<std::string>{"b/k, of the primary and not published yet"});
+}
+
+}  // namespace
+}  // namespace drumlin::salvage
