@@ -7,7 +7,6 @@
 namespace drumlin::backup {
 namespace {
 
-constexpr char kHeaderFile[] = "drumlin-backup";
 // Readers of format 1 refuse a file that does not begin with 16 hexadecimal digits.
 constexpr std::string_view kFormatLabel = "drumlin backup ";
 constexpr uint32_t kLatestFormat = 2;

@@ -11,6 +11,8 @@
 
 namespace drumlin::backup {
 
+inline constexpr char kHeaderFile[] = "drumlin-backup";
+
 struct Header {
   // 2 if the backup is encrypted or was pruned. Others keep 1, so that 0.1.0 can still use them.
   uint32_t format = 1;

@@ -7,6 +7,8 @@
 #include <tuple>
 #include "backup/header.h"
 #include "backup/replay.h"
+#include "base/hash/digest.h"
+#include "base/search.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -76,8 +78,28 @@ bool has_same_bytes(const Version& a, const Version& b) {
          a.object.attributes.seal == b.object.attributes.seal && a.parts == b.parts;
 }
 
+// Another server may have a bucket of the same name, with another backup. The header has a random
+// name, so only this backup, or a copy of it, has the same one.
+Result<bool> is_in_cluster(Node& node, Medium& medium, const BucketPlace& place) {
+  DRUMLIN_ASSIGN(const Cut now, node.ask(TakeCut{/*only_catalogue=*/true}));
+  const shard::BucketRecord* const bucket = find_named(now.buckets, place.bucket);
+  if (bucket == nullptr) return false;
+  const std::string key = place.prefix + kHeaderFile;
+  const Partition partition{bucket->name, bucket->incarnation,
+                            shard::partition_of(key, bucket->partitions)};
+  const auto from_key = node.ask(Scan{partition, key, UINT64_MAX, /*takes_lost=*/true});
+  if (from_key.is(Code::kAborted)) return false;  // the bucket was deleted
+  DRUMLIN_TRY(from_key.status());
+  DRUMLIN_ASSIGN(const std::string header, medium.read(kHeaderFile, 0, UINT64_MAX));
+  const std::string etag = hex(as_view(md5(header)));
+  return std::ranges::any_of(from_key->versions, [&](const Version& version) {
+    return version.key == key && version.object.attributes.etag == etag;
+  });
+}
+
 class Saver {
  public:
+  // `options.place`: only if it is in the cluster.
   Saver(Node& node, Medium& medium, const SaveOptions& options, std::string name, Manifest before)
       : node_(node),
         medium_(medium),
@@ -127,6 +149,19 @@ class Saver {
     if (shard::is_internal(bucket))
       return bucket == kOwnKeys || (bucket == shard::kRemotesBucket && manifest_.only.empty());
     return manifest_.only.empty() || std::ranges::count(manifest_.only, bucket) > 0;
+  }
+
+  // Otherwise each cut would save the files of the one before. Removals stay, because cuts of
+  // earlier releases have such files.
+  void leave_out_own_files(const Partition& from, std::vector<Version>& versions) const {
+    const std::optional<BucketPlace>& place = options_.place;
+    if (!place || from.bucket != place->bucket) return;
+    std::erase_if(versions, [&](const Version& each) {
+      if (each.what == Version::What::kRemoved || !each.key.starts_with(place->prefix))
+        return false;
+      const std::string_view name = std::string_view(each.key).substr(place->prefix.size());
+      return name == kHeaderFile || parse_file_name(name).has_value();
+    });
   }
 
   // Null if the bucket needs a scan. The creation time tells it from a bucket of another cluster.
@@ -202,6 +237,7 @@ class Saver {
       DRUMLIN_ASSIGN(Scanned scanned, node_.ask(request));
       if (scanned.last_key.empty())
         return newer ? add_page({{std::move(*newer)}}, partition) : Status();
+      leave_out_own_files(from, scanned.versions);
       Page page;
       for (Version& each : scanned.versions) {
         SavedVersion saved{std::move(each), {}};
@@ -243,6 +279,7 @@ class Saver {
         late = partition.cursor;
         continue;
       }
+      leave_out_own_files(from, page.changes);
       DRUMLIN_TRY(store(from, std::move(page.changes), partition));
       (late ? *late : partition.cursor) = page.through;
     }
@@ -354,6 +391,7 @@ class Saver {
   }
 
   Status add_page(const Page& page, SavedPartition& to) {
+    if (page.versions.empty()) return {};
     manifest_.records += page.versions.size();
     DRUMLIN_ASSIGN(const Extent extent, packs_.add(page));
     to.pages.push_back(extent);
@@ -505,7 +543,12 @@ Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options) {
                  OpenBackup::open_or_create(node.runtime(), medium, options.key));
   Medium& files = backup.files();
   DRUMLIN_ASSIGN(Manifest before, latest_manifest(files));
-  return Saver(node, files, options, backup.name(), std::move(before)).run();
+  SaveOptions checked = options;
+  if (options.place) {
+    DRUMLIN_ASSIGN(const bool inside, is_in_cluster(node, medium, *options.place));
+    if (!inside) checked.place.reset();
+  }
+  return Saver(node, files, checked, backup.name(), std::move(before)).run();
 }
 
 Result<size_t> withdraw(Node& node, const std::string& backup) {

@@ -1,12 +1,19 @@
 // Adds cuts to a backup: see protocol.h. All functions yield.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 #include "backup/files.h"
 #include "backup/node.h"
 
 namespace drumlin::backup {
+
+// Where a medium is on an S3 server.
+struct BucketPlace {
+  std::string bucket;
+  std::string prefix;  // of the keys of all its files
+};
 
 struct SaveOptions {
   std::vector<std::string> only = {};  // buckets; empty: as in the cut before, at first all
@@ -15,6 +22,8 @@ struct SaveOptions {
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
   std::string key = {};              // see OpenBackup
   size_t pack_bytes = kPackBytes;
+  // If that server is the cluster itself, the backup's own files are left out.
+  std::optional<BucketPlace> place = {};
 };
 
 // Copies a bucket completely the first time, and afterwards its changes. If it fails or is

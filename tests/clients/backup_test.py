@@ -17,6 +17,7 @@ import unittest
 
 from imported_versions_test import send
 from with_api import Json, WithApi, call_api, eventually
+from with_sites import two_sites
 from world import BINARY, World
 
 CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": b"k" * 32}
@@ -166,6 +167,26 @@ class Backups(WithApi):
             self.drumlin("restore", "--at", at, "--bucket", f"{self.name}={self.name}-{number}", *remote)
             self.assertEqual(content(self.world, f"{self.name}-{number}", False), then)
         self.assertIn("the backup covers", self.drumlin("restore", "--at", "2001-01-01T00:00Z", *remote, code=1))
+
+    def test_a_backup_leaves_out_its_own_files_but_not_those_of_another(self) -> None:
+        def restored(name: str, server: World) -> set[str]:
+            for _ in range(2):
+                self.drumlin("backup", "--bucket", self.name, "--s3", server.nodes[0].s3)
+            self.drumlin("restore", "--bucket", f"{self.name}={self.name}-{name}", "--s3", server.nodes[0].s3)
+            return {each["Key"] for each in self.alice.list_objects_v2(Bucket=f"{self.name}-{name}")["Contents"]}
+
+        self.alice.put_bucket_encryption(Bucket=self.name, ServerSideEncryptionConfiguration={
+            "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]})
+        others = {"cuts/00000001", "in/notes"}
+        for key in others:
+            self.put(key)
+        self.place = f"s3://{self.name}/in"
+        self.assertEqual(restored("own", self.world), others)
+        far = World(1)
+        two_sites.share_keys(self.world.cluster, far.cluster)
+        with far:
+            far.s3().create_bucket(Bucket=self.name)
+            self.assertIn("in/cuts/00000001", restored("far", far))
 
     def test_the_time_of_a_cut_has_all_acknowledged_writes(self) -> None:
         acknowledged: dict[str, float] = {}

@@ -46,11 +46,8 @@ class DirectoryMedium final : public backup::Medium {
 
 class BucketMedium final : public backup::Medium {
  public:
-  BucketMedium(Runtime& runtime, transfer::Remote remote, std::string_view bucket,
-               std::string_view prefix)
-      : client_(runtime, std::move(remote)), bucket_(bucket), prefix_(prefix) {
-    if (!prefix_.empty() && !prefix_.ends_with('/')) prefix_ += '/';
-  }
+  BucketMedium(Runtime& runtime, transfer::Remote remote, const backup::BucketPlace& place)
+      : client_(runtime, std::move(remote)), bucket_(place.bucket), prefix_(place.prefix) {}
 
   Status create(const std::string& name, std::string_view bytes) override {
     transfer::Request put = put_request(name, bytes);
@@ -124,27 +121,35 @@ class BucketMedium final : public backup::Medium {
 
   transfer::Client client_;
   const std::string bucket_;
-  std::string prefix_;
+  const std::string prefix_;
   bool reported_versions_ = false;
 };
 
 }  // namespace
 
+std::optional<backup::BucketPlace> bucket_place(std::string_view place) {
+  constexpr std::string_view kScheme = "s3://";
+  if (!place.starts_with(kScheme)) return std::nullopt;
+  const auto [bucket, prefix] = cut(place.substr(kScheme.size()), '/');
+  if (bucket.empty()) return std::nullopt;
+  backup::BucketPlace out{std::string(bucket), std::string(prefix)};
+  if (!prefix.empty() && !prefix.ends_with('/')) out.prefix += '/';
+  return out;
+}
+
 Result<std::unique_ptr<backup::Medium>> open_medium(Runtime& runtime, const std::string& place,
                                                     const RemoteFlags& remote) {
   using Opened = std::unique_ptr<backup::Medium>;
-  constexpr std::string_view kScheme = "s3://";
   if (!place.empty() && place.find("://") == std::string::npos && remote.url.empty()) {
     return Opened(std::make_unique<DirectoryMedium>(runtime, place));
   }
-  const auto [bucket, prefix] =
-      cut(place.starts_with(kScheme) ? std::string_view(place).substr(kScheme.size()) : "", '/');
-  if (bucket.empty() || remote.url.empty()) {
+  const auto in_bucket = bucket_place(place);
+  if (!in_bucket || remote.url.empty()) {
     return Status(Code::kInvalidArgument,
                   "name a directory, or s3://BUCKET/PREFIX together with --s3 ENDPOINT");
   }
   DRUMLIN_ASSIGN(transfer::Remote server, other_remote(runtime, remote));
-  return Opened(std::make_unique<BucketMedium>(runtime, std::move(server), bucket, prefix));
+  return Opened(std::make_unique<BucketMedium>(runtime, std::move(server), *in_bucket));
 }
 
 }  // namespace drumlin::cli

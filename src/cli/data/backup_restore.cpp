@@ -140,6 +140,7 @@ Status stop_backup(backup::Node& node, backup::Medium& medium, const std::string
 Status save_cuts(backup::Node& node, backup::Medium& medium, const std::string& key,
                  const BackupCommand& command, uint64_t& bytes, uint64_t& lost) {
   backup::SaveOptions options{command.buckets, command.parallel, print_notice, &bytes, key};
+  options.place = bucket_place(command.place);
   for (const std::string& name : command.namespaces)
     options.only.push_back(shard::bucket_of_namespace(name));
   for (bool first = true;; first = false) {
