@@ -31,6 +31,20 @@ store::Written::Outcome outcome_of(const shard::Reply& reply) {
   return Outcome::kDone;
 }
 
+Result<store::Written> written_of(const shard::Reply& reply, std::string_view bucket) {
+  store::Written written;
+  written.version = reply.version;
+  written.named = reply.named;
+  written.outcome = outcome_of(reply);
+  if (written.outcome != store::Written::Outcome::kDone) return written;
+  if (reply.detail == shard::Detail::kNoBody) {
+    return Status(Code::kUnavailable, "the body was given up before it was used");
+  }
+  DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket));
+  written.etag = reply.message;
+  return written;
+}
+
 }  // namespace
 
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id) {
@@ -157,17 +171,21 @@ Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& buc
     return shards_.write(shard, command, call.deadline, site);
   };
   DRUMLIN_ASSIGN(const shard::Reply reply, ask_router(write));
-  store::Written written;
-  written.version = reply.version;
-  written.named = reply.named;
-  written.outcome = outcome_of(reply);
-  if (written.outcome != store::Written::Outcome::kDone) return written;
-  if (reply.detail == shard::Detail::kNoBody) {
-    return Status(Code::kUnavailable, "the body was given up before it was used");
-  }
-  DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
-  written.etag = reply.message;
-  return written;
+  return written_of(reply, bucket.name);
+}
+
+Result<store::Written> BucketAccess::repeat_answer(const shard::BucketRecord& bucket,
+                                                   std::string_view key,
+                                                   const shard::RequestDigest& request,
+                                                   Instant deadline) {
+  const auto ask = [&] {
+    return stored_outcome(shards_, shard_of(bucket, key), request, deadline);
+  };
+  DRUMLIN_ASSIGN(const auto first, ask_router(ask));
+  if (first.state != shard::GetOutcomeReply::State::kAnswered)
+    return Status(Code::kNoSpace, Reason::kOverQuota, "the write would exceed a quota");
+  DRUMLIN_ASSIGN(const shard::Reply reply, shard::decode_reply(first.reply));
+  return written_of(reply, bucket.name);
 }
 
 }  // namespace drumlin::router

@@ -90,6 +90,30 @@ class Storage(WithQuotas):
                 self.assertEqual([post(path, field, field + each) for each in "112"], [200, 200, 403])
         self.assertEqual(self.used(), (3 * MIB + 7, 8))
 
+    @needs_large_bodies
+    def test_a_refused_body_is_not_stored_and_a_retry_gets_its_answer(self) -> None:
+        self.mine.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        same = {"amz-sdk-invocation-id": "same"}
+        self.mine.meta.events.register("before-send.s3", lambda request, **_: request.headers.update(same))
+        target = {"Bucket": self.name, "IfNoneMatch": "*", "ServerSideEncryption": "AES256"}
+
+        def put(key: str) -> tuple[str, ...]:
+            answer = self.mine.put_object(**target, Key=key, Body=bytes(3 * MIB))
+            return answer["VersionId"], answer["ETag"], answer["ServerSideEncryption"]
+
+        def copy(key: str) -> str:
+            return str(self.mine.copy_object(**target, Key=key, CopySource=f"{self.name}/put")["VersionId"])
+
+        first = put("put"), copy("copy")
+        for limits in ({"bytes": 6 * MIB}, {"bytes": "none", "objects": 2}):
+            with self.subTest(limits):
+                self.limit("bucket", self.name, **limits)
+                stored = self.metric("drumlin_chunk_bytes_stored_total")
+                self.assertIn(f'bucket "{self.name}"', self.full(put, "other"))
+                self.full(copy, "other")
+                self.assertEqual((put("put"), copy("copy")), first)
+                self.assertEqual(self.metric("drumlin_chunk_bytes_stored_total"), stored)
+
     def test_a_user_pays_for_its_buckets_and_namespaces_whoever_writes(self) -> None:
         self.limit("user", self.user.name, objects=3)
         space = "/v1/kv/" + unique("space")

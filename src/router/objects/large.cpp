@@ -68,7 +68,9 @@ Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call
   const auto begin = [&](const shard::BucketRecord& record) -> Result<store::BegunBody> {
     // Only a check: the room is reserved when the body has arrived.
     if (request.size != 0) {
-      const Quotas::Write write{&record, {request.size, 0}, request.part == 0 ? request.key : ""};
+      const uint64_t objects = request.part == 0 && !request.appends ? 1 : 0;
+      const Quotas::Write write{
+          &record, {request.size, objects}, request.part == 0 ? request.key : ""};
       DRUMLIN_TRY(access_.reserve(write, call.deadline).status());
     }
     shard::Command command = command_of(shard::BeginBody{
@@ -193,6 +195,12 @@ Result<Written> LargeRequests::write_with_retry(const shard::BucketRecord& bucke
 
 // An earlier attempt with the same id may have stored another body, which the object has now.
 Result<Written> LargeRequests::on(store::PutLarge& request, const Call& call) {
+  // No draft has the number 0: a quota has refused to begin one.
+  if (request.draft.body == 0) {
+    return access_.with_bucket<Written>(request.bucket, request.key, call, [&](const auto& record) {
+      return access_.repeat_answer(record, request.key, request.terms.request, call.deadline);
+    });
+  }
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
   const auto put = [&](const shard::BucketRecord& record) -> Result<Written> {
     DRUMLIN_TRY(check_same_bucket(*draft, record));

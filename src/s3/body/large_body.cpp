@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "s3/protocol/conditions.h"
 #include "s3/protocol/operations.h"
 
 namespace drumlin::s3 {
@@ -167,6 +168,43 @@ Outcome<Digests> DraftWriter::take(BodyReader& reader, uint64_t size, std::strin
   DRUMLIN_S3_ASSIGN(Digests digests, reader.finish());
   DRUMLIN_S3_TRY(finish());
   return digests;
+}
+
+Outcome<Digests> discard_body(Context& context, const Request& request, const BodyPlan& plan) {
+  BodyReader reader(context, request, plan);
+  for (uint64_t left = plan.size; left > 0;) {
+    DRUMLIN_S3_ASSIGN(const Blob bytes,
+                      reader.next(std::min<uint64_t>(left, context.settings.chunk_bytes)));
+    if (bytes.empty()) break;
+    left -= bytes.size();
+  }
+  return reader.finish();
+}
+
+bool may_be_retry(const Request& request, const store::WriteTerms& terms, const Error& refusal) {
+  return refusal.code == ErrorCode::kQuotaExceeded &&
+         static_cast<bool>(request_digest(request, request.target.key, terms.when, {}));
+}
+
+Outcome<Result<store::Written>> answer_to_retry(Context& context, const Request& request,
+                                                const store::WriteTerms& terms,
+                                                const Error& refusal) {
+  const Target& target = request.target;
+  auto written = context.ask(store::PutLarge{target.bucket, target.key, {}, store::Draft{}, terms});
+  if (written.status().is(Reason::kOverQuota)) return refusal;
+  if (!written.ok() || written->outcome != store::Written::Outcome::kDone) return written;
+  // The shard does not keep these with its answer.
+  store::GetObject get{target.bucket, target.key};
+  auto got = context.ask(get);
+  if (got.ok() && got->object.version != written->version && written->named) {
+    get.id = written->named->id;
+    got = context.ask(get);
+  }
+  if (got.ok() && got->found && (get.id || got->object.version == written->version)) {
+    written->seal = got->object.attributes.seal;
+    written->expiry = got->expiry;
+  }
+  return written;
 }
 
 namespace {

@@ -49,6 +49,17 @@ class DraftWriter {
   uint32_t chunks_ = 0;  // added
 };
 
+// Reads and checks a request's body, and keeps none of it. Reserve with acquire_chunks(). Yields.
+Outcome<Digests> discard_body(Context& context, const Request& request, const BodyPlan& plan);
+
+// Whether a put that DraftWriter::begin() has refused may still get the answer to an earlier
+// attempt, which needs no room under a quota. Only the digests of its bytes can tell.
+bool may_be_retry(const Request& request, const store::WriteTerms& terms, const Error& refusal);
+// That answer, or else `refusal`. `terms` must have the request's digest. Yields.
+Outcome<Result<store::Written>> answer_to_retry(Context& context, const Request& request,
+                                                const store::WriteTerms& terms,
+                                                const Error& refusal);
+
 // The bytes [first, first + count) of an object that has parts, as they come. Of `got` it takes what it
 // needs.
 std::unique_ptr<BodyStream> read_large(const Context& context, const store::GotObject& got,

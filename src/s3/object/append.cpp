@@ -202,14 +202,7 @@ class Appender {
   Outcome<Response> refuse() {
     if (!digest_of("")) return send({});
     DRUMLIN_S3_TRY(reserve_memory());
-    BodyReader reader(context_, request_, plan_);
-    for (uint64_t left = plan_.size; left > 0;) {
-      DRUMLIN_S3_ASSIGN(const Blob bytes,
-                        reader.next(std::min<uint64_t>(left, context_.settings.chunk_bytes)));
-      if (bytes.empty()) break;
-      left -= bytes.size();
-    }
-    DRUMLIN_S3_ASSIGN(const Digests digests, reader.finish());
+    DRUMLIN_S3_ASSIGN(const Digests digests, discard_body(context_, request_, plan_));
     identify(digests);
     return send(digests);
   }

@@ -320,10 +320,15 @@ struct Copying {
     const uint64_t size = source.got.object.size;
     DRUMLIN_S3_ASSIGN(const auto memory,
                       acquire_chunks(context, size, context.deadline(), /*streams=*/2));
-    DRUMLIN_S3_ASSIGN(
-        const auto writer,
-        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption},
-                           size));
+    auto begun = DraftWriter::begin(
+        context, {request.target.bucket, request.target.key, 0, encryption}, size);
+    if (!begun.ok() && may_be_retry(request, terms, begun.error())) {
+      if (digesting->any())
+        DRUMLIN_S3_TRY(pour(context, source, Span{0, size}, nullptr, digesting));
+      describe();
+      return answer_to_retry(context, request, terms, begun.error());
+    }
+    DRUMLIN_S3_ASSIGN(const auto writer, std::move(begun));
     DRUMLIN_S3_TRY(pour(context, source, Span{0, size}, writer.get(), digesting));
     describe();
     return context.ask(store::PutLarge{request.target.bucket, request.target.key, attributes,

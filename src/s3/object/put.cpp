@@ -55,13 +55,14 @@ struct Putting {
 
   Outcome<Result<store::Written>> in_chunks() {
     DRUMLIN_S3_ASSIGN(const auto memory, acquire_chunks(context, plan.size, context.deadline()));
-    // A retry needs no room under a quota, but only its body tells that it is one.
-    const bool has_id =
-        static_cast<bool>(request_digest(request, request.target.key, terms.when, {}));
-    DRUMLIN_S3_ASSIGN(
-        const auto writer,
-        DraftWriter::begin(context, {request.target.bucket, request.target.key, 0, encryption},
-                           has_id ? 0 : plan.size));
+    auto begun = DraftWriter::begin(
+        context, {request.target.bucket, request.target.key, 0, encryption}, plan.size);
+    if (!begun.ok() && may_be_retry(request, terms, begun.error())) {
+      DRUMLIN_S3_ASSIGN(Digests digests, discard_body(context, request, plan));
+      describe(std::move(digests));
+      return answer_to_retry(context, request, terms, begun.error());
+    }
+    DRUMLIN_S3_ASSIGN(const auto writer, std::move(begun));
     BodyReader reader(context, request, plan);
     DRUMLIN_S3_ASSIGN(Digests digests, writer->take(reader, plan.size));
     describe(std::move(digests));
