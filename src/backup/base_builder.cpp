@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <iterator>
-#include "backup/replay.h"
+#include <utility>
 
 namespace drumlin::backup {
 namespace {
@@ -24,18 +24,21 @@ Status BaseBuilder::plan(const Cuts& cuts, uint64_t number) {
   Manifest& manifest = base_.manifest;
   manifest.records = manifest.bytes = manifest.lost = 0;
   std::map<PackId, uint64_t> needed_bytes;
+  const auto count = [&](std::vector<SavedVersion> versions) {
+    manifest.records += versions.size();
+    for (const SavedVersion& saved : versions) {
+      for (const Extent& extent : saved.bytes) {
+        needed_bytes[extent.pack_id()] += extent.size;
+        manifest.bytes += extent.size;
+      }
+    }
+    if (!versions.empty()) written_bytes_ += encode_page({std::move(versions)}).size();
+    return Status();
+  };
   for (const SavedBucket& bucket : manifest.buckets) {
     for (const SavedPartition& partition : bucket.partitions) {
-      DRUMLIN_ASSIGN(const Page state, replay(partition));
-      manifest.records += state.versions.size();
       manifest.lost += partition.lost.size();
-      if (!state.versions.empty()) written_bytes_ += encode_page(state).size();
-      for (const SavedVersion& saved : state.versions) {
-        for (const Extent& extent : saved.bytes) {
-          needed_bytes[extent.pack_id()] += extent.size;
-          manifest.bytes += extent.size;
-        }
-      }
+      DRUMLIN_TRY(each_range(partition.pages, count));
     }
   }
   return choose_packs(needed_bytes, std::move(runs));
@@ -81,14 +84,9 @@ Status BaseBuilder::collect_pages(const Cuts& cuts, std::set<uint64_t>& runs) {
   return old.is(Code::kCorrupt) ? Status() : old.status();
 }
 
-Result<Page> BaseBuilder::replay(const SavedPartition& partition) {
-  Replay state;
-  for (const Extent& extent : partition.pages) {
-    DRUMLIN_ASSIGN(Page page, read_page(files_, extent));
-    for (SavedVersion& change : page.versions)
-      state.apply(std::move(change));
-  }
-  return Page{std::move(state).take()};
+Status BaseBuilder::each_range(const std::vector<Extent>& pages, const RangeReplay::Visit& visit) {
+  const auto read = [&](size_t number) { return read_page(files_, pages[number]); };
+  return RangeReplay{pages.size(), read, versions_at_once_}.run(visit);
 }
 
 Status BaseBuilder::choose_packs(const std::map<PackId, uint64_t>& needed_bytes,
@@ -120,9 +118,9 @@ Status BaseBuilder::choose_packs(const std::map<PackId, uint64_t>& needed_bytes,
 }
 
 // Keeps the order of the bodies, so that a restore can still read neighbours in one request.
-Status BaseBuilder::copy_bodies(Page& state, PackWriter& packs) {
+Status BaseBuilder::copy_bodies(std::vector<SavedVersion>& versions, PackWriter& packs) {
   std::map<PackId, std::vector<Extent*>> by_pack;
-  for (SavedVersion& saved : state.versions) {
+  for (SavedVersion& saved : versions) {
     for (Extent& extent : saved.bytes) {
       if (copied_.contains(extent.pack_id())) by_pack[extent.pack_id()].push_back(&extent);
     }
@@ -130,13 +128,32 @@ Status BaseBuilder::copy_bodies(Page& state, PackWriter& packs) {
   for (auto& [pack, extents] : by_pack) {
     std::ranges::sort(extents,
                       [](const Extent* a, const Extent* b) { return a->offset < b->offset; });
-    std::vector<Extent> old;
-    for (const Extent* extent : extents)
-      old.push_back(*extent);
-    DRUMLIN_ASSIGN(const auto bodies, read_with_gaps(files_, old));
-    for (size_t i = 0; i < bodies.size(); ++i) {
-      DRUMLIN_ASSIGN(*extents[i], packs.add(bodies[i]));
+    // A range may need only a few bodies of the pack, so wide gaps are not read.
+    for (size_t next = 0; next < extents.size();) {
+      std::vector<Extent> old{*extents[next]};
+      for (size_t i = next + 1; i < extents.size(); ++i) {
+        if (extents[i]->offset > old.back().offset + old.back().size + pack_bytes_ / 8) break;
+        old.push_back(*extents[i]);
+      }
+      DRUMLIN_ASSIGN(const auto bodies, read_with_gaps(files_, old));
+      for (const std::string& body : bodies) {
+        DRUMLIN_ASSIGN(*extents[next], packs.add(body));
+        ++next;
+      }
     }
+  }
+  return {};
+}
+
+Status BaseBuilder::write_range(std::vector<SavedVersion> versions, PackWriter& packs,
+                                SavedPartition& to) {
+  DRUMLIN_TRY(copy_bodies(versions, packs));
+  Page page;
+  for (size_t i = 0; i < versions.size(); ++i) {
+    page.versions.push_back(std::move(versions[i]));
+    if (page.versions.size() < kVersionsPerPage && i + 1 < versions.size()) continue;
+    DRUMLIN_ASSIGN(const Extent extent, packs.add(std::exchange(page, {})));
+    to.pages.push_back(extent);
   }
   return {};
 }
@@ -145,17 +162,12 @@ Status BaseBuilder::write_packs(uint64_t run, uint64_t* copied_bytes) {
   PackWriter packs(files_, run, {}, pack_bytes_);
   for (SavedBucket& bucket : base_.manifest.buckets) {
     for (SavedPartition& partition : bucket.partitions) {
-      DRUMLIN_ASSIGN(Page state, replay(partition));
-      DRUMLIN_TRY(copy_bodies(state, packs));
-      partition.pages.clear();
-      Page page;
-      for (size_t i = 0; i < state.versions.size(); ++i) {
-        page.versions.push_back(std::move(state.versions[i]));
-        if (page.versions.size() < kVersionsPerPage && i + 1 < state.versions.size()) continue;
-        DRUMLIN_ASSIGN(const Extent extent, packs.add(std::exchange(page, {})));
-        partition.pages.push_back(extent);
-      }
-      if (copied_bytes != nullptr) *copied_bytes = packs.added_bytes();
+      const auto write = [&](std::vector<SavedVersion> versions) {
+        const Status written = write_range(std::move(versions), packs, partition);
+        if (copied_bytes != nullptr) *copied_bytes = packs.added_bytes();
+        return written;
+      };
+      DRUMLIN_TRY(each_range(std::exchange(partition.pages, {}), write));
     }
   }
   DRUMLIN_TRY(packs.flush());

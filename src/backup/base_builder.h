@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include "backup/files.h"
+#include "backup/range_replay.h"
 
 namespace drumlin::backup {
 
@@ -11,7 +12,8 @@ namespace drumlin::backup {
 class BaseBuilder {
  public:
   // `files` must outlive the builder.
-  BaseBuilder(Medium& files, size_t pack_bytes) : files_(files), pack_bytes_(pack_bytes) {}
+  BaseBuilder(Medium& files, size_t pack_bytes, size_t versions_at_once)
+      : files_(files), pack_bytes_(pack_bytes), versions_at_once_(versions_at_once) {}
 
   // Decides which packs stay and which are copied, for a base at the cut `number`. Only reads.
   Status plan(const Cuts& cuts, uint64_t number);
@@ -25,12 +27,14 @@ class BaseBuilder {
 
  private:
   Status collect_pages(const Cuts& cuts, std::set<uint64_t>& runs);
-  Result<Page> replay(const SavedPartition& partition);
+  Status each_range(const std::vector<Extent>& pages, const RangeReplay::Visit& visit);
   Status choose_packs(const std::map<PackId, uint64_t>& needed_bytes, std::set<uint64_t> runs);
-  Status copy_bodies(Page& state, PackWriter& packs);
+  Status copy_bodies(std::vector<SavedVersion>& versions, PackWriter& packs);
+  Status write_range(std::vector<SavedVersion> versions, PackWriter& packs, SavedPartition& to);
 
   Medium& files_;
   const size_t pack_bytes_;
+  const size_t versions_at_once_;
   Base base_;  // until write_packs(), its partitions list the old pages from their last scan on
   std::set<PackId> copied_;
   uint64_t written_bytes_ = 0;

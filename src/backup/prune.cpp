@@ -108,7 +108,7 @@ class Pruner {
   }
 
   Status plan_base(const std::optional<FileName>& unfinished) {
-    BaseBuilder builder(files_, options_.pack_bytes);
+    BaseBuilder builder(files_, options_.pack_bytes, options_.versions_at_once);
     DRUMLIN_TRY(builder.plan(cuts_, out_.first));
     use_base(builder, next_marker(unfinished));
     ++out_.deleted_files;  // the marker of the real prune
@@ -122,7 +122,7 @@ class Pruner {
     // An earlier prune either sees the marker and deletes nothing, or its base is found now.
     DRUMLIN_TRY(choose_first_cut());
     if (cuts_.base && precedes(marker, *cuts_.base)) return another_prune();
-    BaseBuilder builder(files_, options_.pack_bytes);
+    BaseBuilder builder(files_, options_.pack_bytes, options_.versions_at_once);
     DRUMLIN_TRY(builder.plan(cuts_, out_.first));
     DRUMLIN_TRY(builder.write_packs(marker.run, options_.copied_bytes));
     DRUMLIN_TRY(check_no_restore());

@@ -3,7 +3,7 @@
 // A prune writes a base: the whole state at the first cut that it keeps. Only then does it delete
 // files, and only those that neither this base nor a later cut can need. It takes no lock, so it
 // may be killed at any point, and may run beside a backup, a restore and other prunes.
-// Memory holds the list of files, and the list of versions of one partition.
+// Memory holds the list of files, and a range of keys of one partition: see range_replay.h.
 #pragma once
 
 #include <optional>
@@ -23,6 +23,8 @@ struct PruneOptions {
   std::string key = {};  // see OpenBackup
   size_t pack_bytes = kPackBytes;
   uint64_t* copied_bytes = nullptr;  // kept up to date, for a display of progress
+  // As RangeReplay::min_versions. It is large, because each range may read a pack of changes again.
+  size_t versions_at_once = 100'000;
 };
 struct Pruned {
   uint64_t removed_cuts = 0;  // those just before `first`

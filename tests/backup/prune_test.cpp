@@ -207,6 +207,22 @@ TEST_F(Prunes, ADryRunChangesNothingAndPredictsThePrune) {
   });
 }
 
+TEST_F(Prunes, WriteAPartitionOneRangeOfKeysAtATime) {
+  world.run([&] {
+    for (int i = 0; i < 400; ++i)
+      cluster.put("one", fmt::format("key{}", i), std::to_string(i));
+    add_cuts(3);
+    PruneOptions options{.pack_bytes = kSmallPacks, .versions_at_once = 50};
+    ASSERT_TRUE(prune(world, files, options).ok());
+    const Manifest base = read_cut(files, cuts(), 3).value();
+    for (const SavedPartition& partition : base.find("one")->partitions) {
+      for (const Extent& page : partition.pages)
+        EXPECT_LE(read_page(files, page)->versions.size(), options.versions_at_once);
+    }
+    expect_no_waste();
+  });
+}
+
 TEST_F(Prunes, CopyOnlyPacksThatArePartlyUnneeded) {
   world.run([&] {
     for (int i = 0; i < 20; ++i)
