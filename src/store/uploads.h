@@ -80,7 +80,8 @@ inline ReadCached in_first_chunk(uint32_t shard, const shard::ObjectPart& part, 
           std::min({count, part.chunk_bytes - within, part.size - first})};
 }
 
-// As PutObject, with a finished draft.
+// As PutObject, with a finished draft. With `Draft{}`, for a body that a quota has refused, it only
+// gets the answer to an earlier attempt, or else kNoSpace.
 struct PutLarge {
   using Answer = Written;
   std::string bucket;
