@@ -63,15 +63,16 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
 std::string report_text(node::health::Conditions conditions) {
   using node::health::Condition;
   const node::health::Conditions consequences = node::health::take_consequences(conditions);
-  const auto rest = std::ranges::stable_partition(conditions, [](const Condition& each) {
+  const auto comes_first = [](const Condition& each) {
     return each.severity == node::health::Severity::kCritical || each.id == "node_unreachable";
-  });
-  std::string out = conditions_text({conditions.begin(), rest.begin()}, /*name_nodes=*/true);
+  };
+  const auto rest = std::stable_partition(conditions.begin(), conditions.end(), comes_first);
+  std::string out = conditions_text({conditions.begin(), rest}, /*name_nodes=*/true);
   for (const Condition& each : consequences) {
     out += fmt::format("  meanwhile: {} [{}, {}]\n", each.cause, each.id,
                        node::health::nodes_text(each.nodes));
   }
-  return out + conditions_text({rest.begin(), rest.end()}, /*name_nodes=*/true);
+  return out + conditions_text({rest, conditions.end()}, /*name_nodes=*/true);
 }
 
 }  // namespace
