@@ -21,9 +21,11 @@ constexpr uint64_t kLargeBatch = 128 * 1024;
 // entry, and equally for several smaller ones that share a sync.
 constexpr uint64_t kPartOfLentEntry = 16;  // of Options::lend_bytes, as is the next
 constexpr uint64_t kPartOfLentBatch = 4;
-constexpr uint64_t kRecentPart = 4;      // of a file: so much of the log counts as recent
-constexpr size_t kKeptBuffer = 1 << 20;  // no more is held between two batches
-constexpr Duration kFullPause = 100ms;   // before a full disk is tried again
+constexpr uint64_t kRecentPart = 4;        // of a file: so much of the log counts as recent
+constexpr uint64_t kLargeFilePart = 8;     // of a full file, for rotate_if_large()
+constexpr uint64_t kSmallFile = 64 << 10;  // more than the marks of a reclaim()
+constexpr size_t kKeptBuffer = 1 << 20;    // no more is held between two batches
+constexpr Duration kFullPause = 100ms;     // before a full disk is tried again
 
 // Small bodies stay in the page cache, because reading one from the device costs far more than its
 // write has saved.
@@ -139,6 +141,7 @@ struct Wal::State {
   size_t last_calls = 0;            // of the last batch
   Lsn base{1};                      // before it there may be no files any more
   bool reclaiming = false;
+  bool rotation_wanted = false;
   std::optional<Instant> writing_since;
   bool uncovered = false;      // nothing in the log states yet that its last records are durable
   uint64_t written_bytes = 0;  // of batches, over the life of the log
@@ -292,6 +295,9 @@ void Wal::State::run() {
         write({});
       }
       break;
+    } else if (rotation_wanted) {
+      sync();
+      if (calls.empty()) write({});
     } else {
       rest();
     }
@@ -391,9 +397,10 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   const Lsn lsn = records.empty() ? last : last - queue.size() + 1;
   const Lsn end = records.empty() ? last : lsn + records.size() - 1;
   if (tail_bytes > kFileHeaderBytes &&
-      (tail_bytes + plan.length > options.segment_bytes || runtime.buggify("wal.early_rotation")) &&
-      !rotate(lsn)) {
-    return;
+      (rotation_wanted || tail_bytes + plan.length > options.segment_bytes ||
+       runtime.buggify("wal.early_rotation"))) {
+    if (!rotate(lsn)) return;
+    rotation_wanted = false;
   }
   const Status written = write_at_end(plan, lsn, synced_at_once);
   if (full) return;
@@ -564,6 +571,13 @@ Status Wal::reclaim(std::vector<Record> marks, bool keep_spares) {
   s->observer.trace("wal.reclaim", s->base.value(), keep);
   s->reclaiming = false;
   return status;
+}
+
+void Wal::rotate_if_large() {
+  State& s = *state_;
+  if (s.tail_bytes <= std::max(s.options.segment_bytes / kLargeFilePart, kSmallFile)) return;
+  s.rotation_wanted = true;
+  s.work.notify_one();
 }
 
 std::vector<Wal::FileStatus> Wal::files() const {

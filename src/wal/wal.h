@@ -202,6 +202,9 @@ class Wal {
   // closes first. After one it is undecided how many files are gone. `keep_spares`: see Options::spare_files;
   // without it none are kept, and those that there are go too.
   Status reclaim(std::vector<Record> marks, bool keep_spares = true);
+  // reclaim() never removes the newest file. If that is worth removing, this has the writer begin
+  // another one. Does not yield.
+  void rotate_if_large();
   uint64_t retained_bytes() const;  // of the log as it is now, the queue included
 
   // The files, oldest first. For people. Does not yield.

@@ -144,6 +144,27 @@ TEST_F(ReclaimTest, SparesGoWhenTheirSpaceIsWanted) {
   EXPECT_EQ(spares(), 0u);
 }
 
+TEST_F(ReclaimTest, ALargeNewestFileGoesAfterARotation) {
+  options.segment_bytes = 1 << 20;
+  restart();
+  const auto rotate = [&] {
+    ASSERT_TRUE(boot->machine.run([&] { boot->wal->rotate_if_large(); }));
+  };
+  append(1, 1, 1);
+  rotate();
+  EXPECT_EQ(files(), 1u);
+  ASSERT_TRUE(boot->append({entry(1, 2, 1, std::string(200'000, 'x'))}));
+  boot->wal->cut(GroupId(1), LogIndex(2));
+  ASSERT_TRUE(reclaim().ok());
+  EXPECT_GT(boot->wal->retained_bytes(), 200'000u);
+  rotate();
+  ASSERT_TRUE(reclaim().ok());
+  EXPECT_LT(boot->wal->retained_bytes(), 10'000u);
+  append(1, 3, 3);
+  restart();
+  EXPECT_EQ(boot->read(1, 3, 3)->size(), 1u);
+}
+
 TEST_F(ReclaimTest, SparesGoThatANewSettingDoesNotAllow) {
   keep_spares(2);
   append(1, 1, 5);

@@ -164,6 +164,9 @@ void Compaction::flush() {
 void Compaction::cut(const std::map<GroupId, LogIndex>& kept_by_kv,
                      const std::set<GroupId>& to_drop) {
   const bool shrinks = log_must_shrink(space_);
+  // The newest file may hold deleted bodies too, and no write fills it while writes are refused.
+  // The next truncation removes it. A full disk may lack the room for another file.
+  if (shrinks && space_.level() != Space::Level::kFull) services_.wal.rotate_if_large();
   const bool pressed = shrinks || services_.wal.retained_bytes() > services_.options.wal_max_bytes;
   const uint64_t kept = shrinks ? 0 : services_.options.wal_retain_bytes;
   const auto compact = [&](uint64_t keep_bytes, bool despite_followers) {
