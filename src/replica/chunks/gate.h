@@ -3,7 +3,8 @@
 // dropped and sent again by the leader.
 //
 // A voter without room for a body takes its entry all the same, after the other replicas. Otherwise
-// it would never get the deletions that follow. It fetches the body later.
+// it would never get the deletions that follow. It fetches the body later. So does a replica whose
+// leader has lost the body, if no other replica sends it in time.
 #pragma once
 
 #include <set>
