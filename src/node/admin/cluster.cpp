@@ -201,7 +201,8 @@ class ClusterPage {
     if (awaited == 0 || absent.empty()) return;
     out.emplace_back(fmt::format(
         "at least {} large bodies wait for {}, which may have their only copies: their shards do "
-        "not finish moving until then",
+        "not finish moving until then. If a disk is lost for good, `drumlin admin doctor` says how "
+        "to give it up",
         awaited, fmt::join(absent, " or ")));
   }
 

@@ -23,7 +23,8 @@ bool can_change_without(const placement::Registry& registry, NodeId node) {
          });
 }
 
-// A drain needs leaders, and a place for each copy. `replace` must name all nodes that are away.
+// A drain needs leaders, a place for each copy, and a source for each large body: it waits for
+// those that only the lost node may have. `replace` must name all nodes that are away.
 std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
   if (registry.nodes.at(node).state == NodeState::kJoining)
@@ -39,7 +40,9 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const coding::Scheme scheme = registry.coding.scheme;
   const size_t needed =
       std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
-  if (has_majorities && registry.one_per_host(others).size() >= needed &&
+  const bool drain_waits =
+      registry.nodes.at(node).state == NodeState::kDraining && facts.bodies_overdue > 0;
+  if (has_majorities && !drain_waits && registry.one_per_host(others).size() >= needed &&
       can_change_without(registry, node))
     return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
                        node.value());

@@ -88,6 +88,7 @@ struct Facts {
   bool fetches_bodies = false;               // or has not looked yet which it lacks
   uint64_t bodies_given_up = 0;              // no replica that answered has all their chunks
   uint64_t bodies_on_absent_drives = 0;
+  uint64_t bodies_overdue = 0;     // they wait for a node that does not answer, or for space
   uint64_t stray_shards = 0;       // as replica::Strays::shards()
   bool has_unrepairable = false;   // as Repair::has_unrepairable()
   replica::CodingReport coding;    // of the shards that this node leads,

@@ -212,6 +212,7 @@ void Monitor::add_storage(Facts& out) const {
                        (!replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching());
   out.bodies_given_up = replicas.repair().bodies_given_up();
   out.bodies_on_absent_drives = replicas.repair().bodies_on_absent_drives();
+  out.bodies_overdue = replicas.repair().bodies_awaited() - out.bodies_on_absent_drives;
   out.stray_shards = replicas.strays().shards();
   out.has_unrepairable = replicas.repair().has_unrepairable();
   out.coding = replicas.coding_report();

@@ -319,6 +319,18 @@ TEST(HealthRules, ADrainIsNotAdvisedIfTheFirstChangeWouldWaitForTheLostNode) {
   EXPECT_PRED2(says, near.condition("node_unreachable").next, "`drumlin admin drain 4`");
 }
 
+TEST(HealthRules, ALostNodeIsReplacedIfItsDrainWaitsForBodies) {
+  WellNode node(6, 1);
+  node.registry.version = 1;
+  node.facts.bodies_overdue = 1;
+  node.lose({2});
+  EXPECT_PRED2(says, node.condition("node_unreachable").next, "admin drain 2");
+  node.registry.nodes[NodeId(2)].state = NodeState::kDraining;
+  EXPECT_PRED2(says, node.condition("node_unreachable").next, "admin replace 2");
+  node.facts.bodies_overdue = 0;
+  EXPECT_PRED2(says, node.condition("node_unreachable").next, "admin drain 2");
+}
+
 TEST(HealthRules, ANodeThatIsDownAndDrainedNeedNotStart) {
   WellNode node(6, 1);
   node.facts.replicas[0].copies = 2;
