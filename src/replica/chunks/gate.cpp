@@ -11,7 +11,6 @@ namespace {
 // Time for replicas with the chunks to commit an entry. If they cannot, one of them is down, and the
 // shard needs this replica. The router has made the body durable on a majority before its entry.
 constexpr Duration kOthersFirst = 2s;
-constexpr Duration kLeaderAnswerTimeout = 1s;
 
 // The rest of an append, from entry `n` on.
 raft::Message rest_of(const raft::Message& message, size_t n) {
@@ -26,20 +25,6 @@ raft::Message rest_of(const raft::Message& message, size_t n) {
 
 void cut(raft::Message& message, size_t n) {
   message.entries.erase(message.entries.begin() + static_cast<ptrdiff_t>(n), message.entries.end());
-}
-
-// Whether the leader says that it lacks a chunk which this replica lacks too.
-bool leader_lacks(Services& services, Chunks& chunks, const Group& group,
-                  const shard::LargeBody& body) {
-  const auto shard = static_cast<uint32_t>(group.id().value());
-  const auto lacking = chunks.try_finish(shard, body);
-  const NodeId leader = group.core().leader();
-  if (!lacking.ok() || lacking->empty() || leader == NodeId() || leader == services.options.self)
-    return false;
-  const auto answer =
-      services.nodes.call(leader, ReadChunk{{shard, body.number, lacking->front()}, 0, 1},
-                          after(services.runtime.clock(), kLeaderAnswerTimeout));
-  return answer.is(Code::kFailedPrecondition) || answer.is(kOnAbsentDrive);
 }
 
 }  // namespace
@@ -69,13 +54,6 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
       services_.runtime.probe("gate.passed_without_room");
       const Instant held_since = deadline - services_.options.request_timeout;
       if (entry.index > commit) services_.runtime.sleep_until(held_since + kOthersFirst).ignore();
-      repair_.want(shard, body);
-      continue;
-    }
-    // The leader has lost its copy, and the others are silent. Waiting for them would stop the
-    // whole shard for one body, perhaps for ever.
-    if (here.is(Code::kUnavailable) && leader_lacks(services_, chunks_, group, body)) {
-      services_.runtime.probe("gate.passed_without_source");
       repair_.want(shard, body);
       continue;
     }
