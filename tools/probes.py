@@ -63,7 +63,7 @@ RARE = {
     "coding.no_copy_to_fetch", "coding.slot_moved", "drives.copy_repaired", "drives.strays_removed",
     "drives.stray_handed_over", "chunks.await_drive", "chunks.coded_long_ago", "coding.stray_kept", "coding.stray_read",
     "disk.caught_up_with_deletions", "disk.drives_full", "gate.passed_without_room", "replica.restarted",
-    "replica.set_aside", "gate.passed_without_source",
+    "replica.set_aside", "chunks.deferred",
     "drives.unresponsive", "drives.duplicate_removed", "drives.failed", "drives.file_damaged", "drives.file_moved",
     "drives.removed", "buggify.coding.wrong_voter", "buggify.coding.wrong_cell", "buggify.coding.late_switch",
     "buggify.coding.slot_renewed", "buggify.replica.small_from_file", "rpc.chunk_lane_moved",

@@ -1,5 +1,6 @@
 """Drives and nodes that are away, while an operator moves, removes and replaces things."""
 
+import functools
 import os
 import pathlib
 import shutil
@@ -9,7 +10,7 @@ import typing
 import unittest
 
 from drives_test import SIZES, NodeWithDrives, WithDrives
-from with_files import QUICK, SMALL_CHUNKS, ask, await_coding, body_files
+from with_files import KIB, QUICK, SMALL_CHUNKS, WithFiles, ask, await_coding, body_files
 from world import World, cluster
 
 from growing import JoinedNode, admin, await_rest, join, token, view, wait_until  # isort: skip
@@ -36,6 +37,10 @@ def restore_label(drive: str) -> None:
 def record_of(member: cluster.Node, node: int) -> dict[str, typing.Any]:
     """Empty if the node was removed."""
     return next((each for each in view(member)["nodes"] if each["id"] == node), {})
+
+
+def has_files(node: cluster.Node, count: int) -> bool:
+    return len(body_files(node.data)) == count
 
 
 def await_warning(member: cluster.Node, text: str) -> None:
@@ -281,6 +286,41 @@ class Costs(WithDrives):
         self.assertTrue(admin(node, "replicas", 1).stdout.startswith(one_copy))
         await_rest(node, 3)
         self.read_all()
+        self.done()
+
+
+class OnlyOnASilentNode(WithFiles):
+    """Node 3 has missed some large bodies, node 1 has lost them, and node 2 is down."""
+
+    def catch_up(self, settings: dict[str, str], small_writes: int) -> None:
+        self.start(World(3, QUICK | SMALL_CHUNKS | {"cluster.shards": "1"} | settings))
+        first, second, third = self.world.nodes
+        self.stop(third)
+        self.put(*SIZES[:6], *(8 * KIB,) * small_writes)
+        wait_until("both nodes have the bodies", lambda: len(body_files(first.data, second.data)) == 12)
+        self.stop(first, second)
+        for path in body_files(first.data)[::2]:
+            path.unlink()
+        self.start_again(first, third)
+        self.s3 = self.world.s3(retries=10)
+        self.put(KIB)
+        self.start_again(second)
+        for node in (first, third):
+            wait_until(f"node {node.id} has the bodies", functools.partial(has_files, node, 6))
+        self.read_all(2)
+
+    def got_a_snapshot(self) -> bool:
+        return "installed a snapshot" in pathlib.Path(self.world.nodes[2].log).read_text(encoding="utf-8")
+
+    def test_entries_do_not_wait_for_them(self) -> None:
+        self.catch_up({}, 0)
+        self.assertFalse(self.got_a_snapshot())
+        self.done()
+
+    def test_a_snapshot_does_not_wait_for_them(self) -> None:
+        sizes = ("kv_flush_wal", "wal_segment", "wal_retain", "wal_max")
+        self.catch_up({f"storage.{name}_bytes": "100000" for name in sizes}, 100)
+        self.assertTrue(self.got_a_snapshot())
         self.done()
 
 

@@ -30,7 +30,7 @@ class ChunkTracker {
 
   // These yield.
 
-  // As Chunks::incomplete(), Repair::complete() and Repair::restore_damaged().
+  // As Chunks::incomplete(), Repair::complete_or_defer() and Repair::restore_damaged().
   virtual std::vector<shard::LargeBody> incomplete(uint32_t shard,
                                                    std::vector<shard::LargeBody> bodies) = 0;
   virtual Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline) = 0;

@@ -64,7 +64,7 @@ class ChunkUpkeep final : public ChunkTracker {
     return chunks_.incomplete(shard, std::move(bodies));
   }
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline) override {
-    return repair_.complete(shard, body, deadline, Repair::Rate::kLimited);
+    return repair_.complete_or_defer(shard, body, deadline, Repair::Rate::kLimited);
   }
   size_t restore_damaged(Instant deadline) override { return repair_.restore_damaged(deadline); }
 

@@ -48,7 +48,7 @@ size_t Gate::first_lacking(const Group& group, const raft::Message& message) con
 bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, Instant deadline) {
   const auto shard = static_cast<uint32_t>(group.id().value());
   for (const shard::LargeBody& body : shard::chunks_in(entry.command())) {
-    const Status here = repair_.complete(shard, body, deadline);
+    const Status here = repair_.complete_or_defer(shard, body, deadline);
     if (here.ok()) continue;
     if (here.is(Code::kNoSpace) && group.core().members().votes(services_.options.self)) {
       services_.runtime.probe("gate.passed_without_room");
@@ -57,9 +57,9 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
       repair_.want(shard, body);
       continue;
     }
-    // No replica has the chunks, although the leader had them when the entry entered its log. So
-    // either a later entry deleted the body, or the body is lost in any case. The entry is
-    // accepted: a restarted leader may need this replica's copy to know that the entry is
+    // No replica that answers has the chunks, although the leader had them when the entry entered
+    // its log. So either a later entry deleted the body, or waiting does not bring it back. The
+    // entry is accepted: a restarted leader may need this replica's copy to know that the entry is
     // committed.
     if (!here.is(Code::kNotFound)) return false;
     repair_.want(shard, body);

@@ -26,6 +26,7 @@ constexpr size_t kMaxConcurrentFetches = 4;
 constexpr Duration kChunkFetchTimeout = 5s;  // per request
 constexpr Duration kChunkPollInterval = 100ms;
 constexpr Duration kBodyRetryDelay = 1s;
+constexpr Duration kLeaderAnswerTimeout = 1s;
 
 constexpr size_t kMaxQueuedPieces = 10'000;
 constexpr Duration kDamagePollInterval = 2s;
@@ -226,6 +227,38 @@ Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant de
     }
   }
   return {};
+}
+
+// Whether the leader says that it lacks a chunk which this replica lacks too.
+bool Repair::leader_lacks(uint32_t shard, const shard::LargeBody& body) {
+  const Group& group = *groups_.at(GroupId(shard));
+  if (stops() || group.life().vacant()) return false;
+  const auto lacking = chunks_.try_finish(shard, body);
+  const NodeId leader = group.core().leader();
+  if (!lacking.ok() || lacking->empty() || leader == NodeId() || leader == services_.options.self)
+    return false;
+  const auto answer =
+      services_.nodes.call(leader, ReadChunk{{shard, body.number, lacking->front()}, 0, 1},
+                           after(services_.runtime.clock(), kLeaderAnswerTimeout));
+  return answer.is(Code::kFailedPrecondition) || answer.is(kOnAbsentDrive);
+}
+
+Status Repair::complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
+                                 Rate rate) {
+  // Once a body is overdue, the leader is asked first. Otherwise the lost bodies would use up the
+  // time of each attempt, and leave none for the others.
+  const auto overdue = unfetched(Lack::kOverdue).lower_bound({shard, 0});
+  const bool asks_first = overdue != unfetched(Lack::kOverdue).end() && overdue->first == shard &&
+                          !chunks_.here(shard, body);
+  if (!asks_first || !leader_lacks(shard, body)) {
+    const Status here = complete(shard, body, deadline, rate);
+    if (!here.is(Code::kUnavailable) || !leader_lacks(shard, body)) return here;
+  }
+  services_.runtime.probe("chunks.deferred");
+  if (services_.kv.durable() && !has_failed_for(shard, body.number))
+    note_lack(shard, body.number, Lack::kOverdue);
+  want(shard, body);
+  return {Code::kNotFound, "the leader has lost the body, and the other replicas are silent"};
 }
 
 Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,

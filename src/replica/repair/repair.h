@@ -48,6 +48,11 @@ class Repair {
   // with Reason::kDriveAway, on the drives that could be asked. kNoSpace.
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                   Rate rate = Rate::kUnlimited);
+  // Like complete(), for a body that an entry or a snapshot waits for. If the leader has lost it and
+  // the other replicas are silent, it is left to want(), and the result is kNotFound too. Waiting
+  // would stop the whole shard for one body, perhaps for ever.
+  Status complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
+                           Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.
   void want(uint32_t shard, const shard::LargeBody& body);
   // Bodies of this shard that were given up may be requested again at once.
@@ -116,6 +121,7 @@ class Repair {
   Found ask(uint32_t shard, const Request& request, Duration each, Instant deadline,
             const Take& take);
   bool stops() const;
+  bool leader_lacks(uint32_t shard, const shard::LargeBody& body);
   Found store(StoreChunk chunk, Blob bytes, observe::Counter& counter);
   Found fetch(const StoreChunk& chunk, Instant deadline);
   Found fetch_all(uint32_t shard, const shard::LargeBody& body,

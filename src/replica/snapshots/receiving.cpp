@@ -90,7 +90,7 @@ Status Snapshots::get_chunks(const SnapshotPart& part) {
     // The shard's other objects need this replica, so it does not wait for chunks that are lost or
     // on a drive that is away. Repair keeps looking for them, and holds back the end of a move.
     if (!here.ok() && !here.is(Reason::kDriveAway)) {
-      services_.observer.log.error("raft", "a snapshot refers to chunks that no replica has",
+      services_.observer.log.error("raft", "a snapshot refers to chunks that no replica has sent",
                                    {{"shard", group_}, {"why", here.message()}});
     }
   }
