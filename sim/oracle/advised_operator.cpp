@@ -211,8 +211,15 @@ void AdvisedOperator::give_up_nodes(ApiClient& client, uint32_t asked, std::stri
     }
     if (answer.status != 200) continue;
     world_.chaos().reached("sim.disk_replaced_as_advised");
-    for (const uint32_t node : command.numbers())
+    for (const uint32_t node : command.numbers()) {
       hardware_.insert_system_drive(node);
+      // The manual's last step. Only the lost disk knew of the drives that a command had added.
+      const auto configured = static_cast<uint32_t>(cluster_.config(node).drives.size());
+      for (uint32_t bay = configured + 1; bay <= DataDrives::kBays; ++bay) {
+        if (hardware_.drive_of(node, bay) != nullptr)
+          additions_.insert({node, DataDrives::path_of(bay)});
+      }
+    }
   }
 }
 

@@ -206,7 +206,8 @@ void Hardware::watch() {
       decide(node, outage);
     }
   }
-  // A shard waits for a node that is off, if that has the only intact copy of an entry's body.
+  // A shard waits some seconds for a node that is off, if that has the only intact copy of an
+  // entry's body.
   for (const auto& [file, since] : oracle_.damage()) {
     if (file.second.is_copy() && !outages_.empty())
       cluster_.machine(file.first).drives().trouble_until(world_.now() + 1s);
