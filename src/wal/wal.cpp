@@ -575,7 +575,8 @@ Status Wal::reclaim(std::vector<Record> marks, bool keep_spares) {
 
 void Wal::rotate_if_large() {
   State& s = *state_;
-  if (s.tail_bytes <= std::max(s.options.segment_bytes / kLargeFilePart, kSmallFile)) return;
+  const uint64_t held = std::max(s.tail_bytes, s.tail_old);  // a reused file keeps its size
+  if (held <= std::max(s.options.segment_bytes / kLargeFilePart, kSmallFile)) return;
   s.rotation_wanted = true;
   s.work.notify_one();
 }

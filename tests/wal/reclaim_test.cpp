@@ -165,6 +165,29 @@ TEST_F(ReclaimTest, ALargeNewestFileGoesAfterARotation) {
   EXPECT_EQ(boot->read(1, 3, 3)->size(), 1u);
 }
 
+TEST_F(ReclaimTest, AReusedFileCountsWithItsOldSize) {
+  options.segment_bytes = 300'000;
+  keep_spares(1);
+  for (uint64_t index = 1; index <= 2; ++index)
+    ASSERT_TRUE(boot->append({entry(1, index, 1, std::string(200'000, 'x'))}));
+  for (uint64_t index = 3; index <= 4; ++index) {
+    boot->wal->cut(GroupId(1), LogIndex(index - 1));
+    ASSERT_TRUE(reclaim().ok());
+    ASSERT_TRUE(boot->append({entry(1, index, 1, std::string(200'000, 'x'))}));
+  }
+  boot->wal->cut(GroupId(1), LogIndex(4));
+  ASSERT_TRUE(reclaim().ok());
+  ASSERT_EQ(spares(), 1u);
+  const auto rotations = [&] {
+    const size_t before = boot->wal->files().size();
+    EXPECT_TRUE(boot->machine.run([&] { boot->wal->rotate_if_large(); }));
+    return boot->wal->files().size() - before;
+  };
+  EXPECT_EQ(rotations(), 1u);  // into the spare
+  EXPECT_EQ(rotations(), 1u);  // into a new file
+  EXPECT_EQ(rotations(), 0u);
+}
+
 TEST_F(ReclaimTest, SparesGoThatANewSettingDoesNotAllow) {
   keep_spares(2);
   append(1, 1, 5);
