@@ -290,17 +290,21 @@ class Costs(WithDrives):
 
 
 class OnlyOnASilentNode(WithFiles):
-    """Node 3 has missed some large bodies, node 1 has lost them, and node 2 is down."""
+    """Node 3 has missed some large bodies, node 1 has lost two of them, and node 2 is down."""
 
     def catch_up(self, settings: dict[str, str], small_writes: int) -> None:
-        self.start(World(3, QUICK | SMALL_CHUNKS | {"cluster.shards": "1"} | settings))
+        one_chunk = {"storage.chunk_bytes": str(128 * KIB)}
+        self.start(World(3, QUICK | SMALL_CHUNKS | one_chunk | {"cluster.shards": "1"} | settings))
         first, second, third = self.world.nodes
         self.stop(third)
         self.put(*SIZES[:6], *(8 * KIB,) * small_writes)
         wait_until("both nodes have the bodies", lambda: len(body_files(first.data, second.data)) == 12)
         self.stop(first, second)
-        for path in body_files(first.data)[::2]:
-            path.unlink()
+        missing, damaged = body_files(first.data)[1:5:3]
+        missing.unlink()
+        content = bytearray(damaged.read_bytes())
+        content[80 * KIB] ^= 1  # not in the first piece of its chunk
+        damaged.write_bytes(content)
         self.start_again(first, third)
         self.s3 = self.world.s3(retries=10)
         self.put(KIB)

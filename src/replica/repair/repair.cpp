@@ -237,9 +237,10 @@ bool Repair::leader_lacks(uint32_t shard, const shard::LargeBody& body) {
   const NodeId leader = group.core().leader();
   if (!lacking.ok() || lacking->empty() || leader == NodeId() || leader == services_.options.self)
     return false;
+  // All of it, because a read finds only the damage in the pieces that it covers.
+  const ReadChunk chunk{{shard, body.number, lacking->front()}, 0, UINT64_MAX};
   const auto answer =
-      services_.nodes.call(leader, ReadChunk{{shard, body.number, lacking->front()}, 0, 1},
-                           after(services_.runtime.clock(), kLeaderAnswerTimeout));
+      services_.nodes.call(leader, chunk, after(services_.runtime.clock(), kLeaderAnswerTimeout));
   return answer.is(Code::kFailedPrecondition) || answer.is(kOnAbsentDrive);
 }
 
