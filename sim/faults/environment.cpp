@@ -197,7 +197,8 @@ void EnvironmentFaults::rot_one(Machine& machine, uint32_t node, Rng& rng,
   if (places.empty()) return;
   const auto& [path, size] = rng.pick(rng.pick(places));
   const uint64_t offset = rng.below(size);
-  if (path == newest && offset < kLogHeaderBytes) return;
+  // Without these a node refuses to start, and only an operator can help.
+  if ((path == newest && offset < kLogHeaderBytes) || path == "rotation") return;
   rotten_twins_ = rotten_twins_ || path.find('/') == std::string::npos;
   if (!disk.flip_bit(path, offset, static_cast<unsigned>(rng.below(8)))) return;
   world_.counters().effective("rot");

@@ -27,7 +27,8 @@ Result<RotationRecord> read_rotation_record(Runtime& runtime) {
   if (!payload.ok()) {
     return payload.status().with_suffix(
         ". Delete it from the data directory. If root's access key was ever changed, also set "
-        "auth.first_access_key");
+        "auth.first_access_key. If the last start had cluster.new_secret, start once more with "
+        "both secrets");
   }
   Reader in(*payload);
   RotationRecord out;
