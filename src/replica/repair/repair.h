@@ -48,9 +48,9 @@ class Repair {
   // with Reason::kDriveAway, on the drives that could be asked. kNoSpace.
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                   Rate rate = Rate::kUnlimited);
-  // Like complete(), for a body that an entry or a snapshot waits for. If the leader has lost it and
-  // the other replicas are silent, it is left to want(), and the result is kNotFound too. Waiting
-  // would stop the whole shard for one body, perhaps for ever.
+  // Like complete(), for a body that an entry or a snapshot waits for. If the leader has lost it
+  // and the other replicas are silent, it is left to want(), and the result is kNotFound too.
+  // Waiting would stop the whole shard for one body, perhaps for ever.
   Status complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                            Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.
