@@ -88,7 +88,7 @@ class BucketAccess {
                                       shard::Command& command, const store::Call& call,
                                       CallSite site = CallSite::here());
   // For a write that a quota has refused: the answer to its earlier attempt. kNoSpace with
-  // Reason::kOverQuota: there is none.
+  // Reason::kOverQuota: no earlier attempt was answered.
   Result<store::Written> repeat_answer(const shard::BucketRecord& bucket, std::string_view key,
                                        const shard::RequestDigest& request, Instant deadline);
   Result<store::Written> write_object(const shard::BucketRecord& bucket, std::string_view key,
