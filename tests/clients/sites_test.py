@@ -588,10 +588,13 @@ class BadDays(WithSites):
         os.rename(data + ".old", data)
         make_key()
         eventually(lambda: "gone back to an earlier state" in self.status(self.second).get("problem", ""))
+        kept = [pathlib.Path(node.data, "former-key") for node in self.second.nodes]
+        older = b"cluster " + base64.b64encode(bytes(range(32))) + b"\n"
+        kept[0].write_bytes(older)
         self.follow(self.second, "--discard-lost")
         eventually(lambda: not copied_keys() & {b"", former})
-        for node in self.second.nodes:
-            self.assertIn(base64.b64encode(former), pathlib.Path(node.data, "former-key").read_bytes())
+        line = b"cluster " + base64.b64encode(former) + b"\n"
+        self.assertEqual([file.read_bytes() for file in kept], [older + line, line])
 
     def test_a_standby_from_an_old_directory_catches_up(self) -> None:
         self.start()

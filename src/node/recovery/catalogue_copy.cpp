@@ -23,6 +23,17 @@ constexpr Duration kCopyTimeout = 10s;
 constexpr Duration kOwnKeyTimeout = 500ms;      // the catalogue is not stored meanwhile
 constexpr size_t kCopiedBytesPerMs = 16 << 10;  // to all nodes together
 
+// The file has a line for each key, oldest first: it may be the last copy of any of them.
+Status keep_former_key(BlockingDisk& disk, const std::string& key) {
+  const Result<std::string> older = drives::read_small_file(disk, kFormerKeyPath);
+  if (!older.ok() && !older.is(Code::kNotFound)) return older.status();
+  const std::string lines = older.ok() ? *older : std::string();
+  const std::string line = "cluster " + base64_encode(key) + "\n";
+  // Written even if it is listed: an earlier attempt may have failed before its last sync.
+  const bool listed = lines.find(line) != std::string::npos;
+  return drives::write_small_file(disk, kFormerKeyPath, listed ? lines : lines + line);
+}
+
 // Salvage may have lost the key while this node was stopped, and a standby that is filled again
 // gets that of its primary. If the cluster has another one now, the former stays in a file of its
 // own. Returns the cluster's key.
@@ -30,10 +41,8 @@ Result<std::string> put_own_key_back(const CatalogueCopy::Parts& parts, const st
   const Instant deadline = after(parts.runtime.clock(), kOwnKeyTimeout);
   DRUMLIN_ASSIGN(std::string key, router::offer_own_key(parts.router, kept, deadline));
   if (key == kept) return key;
-  DRUMLIN_TRY(parts.runtime.offload([&] {
-    return drives::write_small_file(parts.runtime.disk().blocking(), kFormerKeyPath,
-                                    "cluster " + base64_encode(kept) + "\n");
-  }));
+  DRUMLIN_TRY(parts.runtime.offload(
+      [&] { return keep_former_key(parts.runtime.disk().blocking(), kept); }));
   if (parts.router.site().known().record.follows()) {
     parts.observer.log.warn("catalogue",
                             "the primary's own key for encryption has replaced that of this "
