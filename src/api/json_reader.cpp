@@ -57,6 +57,8 @@ std::string_view in_words(JsonField::Type type) {
       return "an object";
     case JsonField::Type::kStrings:
       return "an object of strings";
+    case JsonField::Type::kStringList:
+      return "a list of strings";
     case JsonField::Type::kList:
       break;
   }
@@ -95,7 +97,12 @@ class SchemaHandler {
   bool on_string_part(Text part, size_t /*n*/, Error& e) { return step(add_to_string(part), e); }
   bool on_string(Text part, size_t /*n*/, Error& e) {
     if (!step(add_to_string(part), e)) return false;
-    open_.back().value() = text_;
+    if (open_.back().in_list) {
+      open_.back().value().get_array().emplace_back(text_);
+      ++open_.back().bytes;  // so that empty strings count too
+    } else {
+      open_.back().value() = text_;
+    }
     text_.clear();
     return true;
   }
@@ -123,7 +130,7 @@ class SchemaHandler {
     const JsonField* of;               // the field whose value or item it is
     const JsonField* field = nullptr;  // of the member that is being read; null in kStrings
     bool in_list = false;              // the list of that member has begun
-    size_t bytes = 0;                  // kStrings: of names and strings
+    size_t bytes = 0;                  // so far, of a kStrings or kStringList
     json::object members = {};
 
     json::value& value() { return (members.end() - 1)->value(); }
@@ -143,6 +150,9 @@ class SchemaHandler {
     return invalid(fmt::format("\"{}\" has more than {} bytes", field.name, field.max_bytes));
   }
   bool in_strings() const { return !open_.empty() && open_.back().of->type == Type::kStrings; }
+  bool in_list(Type type) const {
+    return !open_.empty() && open_.back().in_list && open_.back().field->type == type;
+  }
   Status mistyped() const {
     if (open_.empty()) return invalid("the body must be a JSON object");
     const JsonField& field = in_strings() ? *open_.back().of : *open_.back().field;
@@ -156,7 +166,7 @@ class SchemaHandler {
 
   Status begin_object() {
     const bool allowed =
-        open_.empty() || open_.back().in_list || expects(Type::kObject) || expects(Type::kStrings);
+        open_.empty() || in_list(Type::kList) || expects(Type::kObject) || expects(Type::kStrings);
     if (!allowed) return mistyped();
     open_.push_back({open_.empty() ? &root_ : open_.back().field});
     return {};
@@ -174,20 +184,20 @@ class SchemaHandler {
     return {};
   }
   Status begin_list() {
-    DRUMLIN_TRY(expect(Type::kList));
+    if (!expects(Type::kStringList)) DRUMLIN_TRY(expect(Type::kList));
     open_.back().in_list = true;
+    open_.back().bytes = 0;
     open_.back().value().emplace_array();
     return {};
   }
-  Status add_to_strings(std::string_view part) {
-    Open& open = open_.back();
-    open.bytes += part.size();
-    if (open.bytes > open.of->max_bytes) return oversized(*open.of);
+  Status add_to_strings(const JsonField& field, std::string_view part) {
+    open_.back().bytes += part.size();
+    if (open_.back().bytes > field.max_bytes) return oversized(field);
     text_.append(part);
     return {};
   }
   Status add_to_name(std::string_view part) {
-    if (in_strings()) return add_to_strings(part);
+    if (in_strings()) return add_to_strings(*open_.back().of, part);
     text_.append(part.substr(0, kLongestFieldName - text_.size()));
     return text_.size() < kLongestFieldName ? Status() : unknown_field();
   }
@@ -212,7 +222,8 @@ class SchemaHandler {
     return {};
   }
   Status add_to_string(std::string_view part) {
-    if (in_strings()) return add_to_strings(part);
+    if (in_strings()) return add_to_strings(*open_.back().of, part);
+    if (in_list(Type::kStringList)) return add_to_strings(*open_.back().field, part);
     if (!expects(Type::kNumeral)) DRUMLIN_TRY(expect(Type::kString));
     const JsonField& field = *open_.back().field;
     if (text_.size() + part.size() > field.max_bytes) return oversized(field);

@@ -19,13 +19,14 @@ struct JsonSchema;
 
 struct JsonField {
   enum class Type : unsigned char {
-    kString,   // of at most `max_bytes`
-    kFlag,     // true or false
-    kNumber,   // an unsigned integer: read it with to_number<uint64_t>()
-    kNumeral,  // a number or a string, as its text of at most `max_bytes`
-    kObject,   // with the fields of `schema`
-    kStrings,  // a map of strings; names and values have at most `max_bytes` together
-    kList,     // of objects with the fields of `schema`
+    kString,      // of at most `max_bytes`
+    kFlag,        // true or false
+    kNumber,      // an unsigned integer: read it with to_number<uint64_t>()
+    kNumeral,     // a number or a string, as its text of at most `max_bytes`
+    kObject,      // with the fields of `schema`
+    kStrings,     // a map of strings; names and values have at most `max_bytes` together
+    kStringList,  // an array of strings, which have at most `max_bytes` together
+    kList,        // of objects with the fields of `schema`
   };
   std::string_view name;
   Type type;

@@ -12,7 +12,8 @@ namespace {
 using Type = JsonField::Type;
 constexpr JsonField kItemFields[] = {{"text", Type::kString, 4, nullptr, "too long"},
                                      {"number", Type::kNumber},
-                                     {"pairs", Type::kStrings, 6}};
+                                     {"pairs", Type::kStrings, 6},
+                                     {"words", Type::kStringList, 6}};
 constexpr JsonSchema kItem{kItemFields};
 constexpr JsonField kTopFields[] = {
     {"flag", Type::kFlag}, {"one", Type::kObject, 0, &kItem}, {"list", Type::kList, 0, &kItem}};
@@ -40,6 +41,13 @@ TEST(JsonReader, PassesItemsToTheCallback) {
   }
 }
 
+TEST(JsonReader, KeepsAListOfStrings) {
+  for (const size_t piece : {1U, 1000U}) {
+    EXPECT_EQ(read_by(piece, R"({"one": {"words": ["ab", "", "c"], "text": "d"}})"),
+              R"({"one":{"words":["ab","","c"],"text":"d"}})");
+  }
+}
+
 TEST(JsonReader, RefusesWhatTheSchemaDoesNotHave) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {R"([])", "the body must be a JSON object"},
@@ -55,6 +63,12 @@ TEST(JsonReader, RefusesWhatTheSchemaDoesNotHave) {
       {R"({"one": {"number": 1.5}})", R"("number" must be a whole number)"},
       {R"({"one": {"pairs": {"a": {}}}})", R"("pairs" must be an object of strings)"},
       {R"({"one": {"pairs": {"abc": "defg"}}})", R"("pairs" has more than 6 bytes)"},
+      {R"({"one": {"words": "a"}})", R"("words" must be a list of strings)"},
+      {R"({"one": {"words": [{}]}})", R"("words" must be a list of strings)"},
+      {R"({"one": {"words": [["a"]]}})", R"("words" must be a list of strings)"},
+      {R"({"one": {"words": [1]}})", R"("words" must be a list of strings)"},
+      {R"({"one": {"words": ["","","","","","","",""]}})", R"("words" has more than 6 bytes)"},
+      {R"({"list": ["a"]})", R"("list" must be a list of objects)"},
       {R"({"one": {"text": "abcde"}})", "too long"},
       {R"({} {})", "the body is no JSON"},
       {R"({"flag": true)", "the body is no JSON"},

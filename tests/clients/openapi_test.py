@@ -183,6 +183,8 @@ class OpenApiTest(WorldTest):
     def remotes(self) -> None:
         tier = {"kind": "tier", "urls": ["http://127.0.0.1:1"], "bucket": "cold", "user": "u", "secret": "s"}
         self.expect(400, "putRemote", tier, remote="COLD")
+        twice = json.dumps(tier).replace("{", '{"bucket": "other", ').encode()
+        self.assertIn(b"comes twice", self.expect(400, "putRemote", twice, remote="COLD", no_check=True).body)
         self.expect(200, "putRemote", tier, remote="COLD", no_check=True)
         self.expect(409, "putRemote", tier, remote="COLD", only_new=True)
         broker = {"kind": "nats", "urls": ["nats://127.0.0.1:1"], "topic": "s", "plain": True, "tenants": ["*"]}

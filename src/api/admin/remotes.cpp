@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 
 #include "api/answers.h"
-#include "base/search.h"
+#include "api/json_reader.h"
 
 namespace drumlin::api {
 namespace {
@@ -35,44 +35,46 @@ constexpr auto kRemoteLists = std::to_array<RemoteField<std::vector<std::string>
 constexpr auto kRemoteFlags = std::to_array<RemoteField<bool>>(
     {{"restore_required", &Remote::restore_required}, {"plain", &Remote::plain_nats}});
 
-Status wrong_field(std::string_view name, std::string_view type) {
-  return {Code::kInvalidArgument, fmt::format("{} must be {}", name, type)};
+std::vector<JsonField> remote_fields(size_t max_bytes) {
+  using Type = JsonField::Type;
+  std::vector<JsonField> out{{"kind", Type::kString, max_bytes}, {"bytes_per_s", Type::kNumber}};
+  for (const auto& text : kRemoteTexts)
+    out.push_back({text.name, Type::kString, max_bytes});
+  for (const auto& list : kRemoteLists)
+    out.push_back({list.name, Type::kStringList, max_bytes});
+  for (const auto& flag : kRemoteFlags)
+    out.push_back({flag.name, Type::kFlag});
+  return out;
 }
 
-Status read_remote_field(std::string_view name, const json::value& value, Remote& out) {
-  if (const auto* const text = find_named(kRemoteTexts, name)) {
-    if (!value.is_string()) return wrong_field(name, "a string");
-    out.*text->member = value.get_string();
-  } else if (const auto* const list = find_named(kRemoteLists, name)) {
-    auto items = json::try_value_to<std::vector<std::string>>(value);
-    if (!items) return wrong_field(name, "a list of strings");
-    out.*list->member = std::move(*items);
-  } else if (const auto* const flag = find_named(kRemoteFlags, name)) {
-    if (!value.is_bool()) return wrong_field(name, "true or false");
-    out.*flag->member = value.get_bool();
-  } else if (name == "bytes_per_s") {
-    if (!value.is_int64() || value.get_int64() < 0) return wrong_field(name, "a whole number");
-    out.bytes_per_s = static_cast<uint64_t>(value.get_int64());
-  } else if (name != "kind") {
-    return {Code::kInvalidArgument, fmt::format("a remote has no field \"{:.64}\"", name)};
-  }
-  return {};
-}
-
-Result<Remote> read_remote(const std::string& name, std::string_view body) {
-  json::error_code error;
-  json::value document = json::parse(body, error);
-  if (!document.is_object()) return wrong_field("the body", "a JSON object");
+Result<Remote::Kind> remote_kind_named(std::string_view name) {
   for (const auto kind :
        {Remote::Kind::kBucket, Remote::Kind::kTier, Remote::Kind::kKafka, Remote::Kind::kNats}) {
-    const json::string* const given = document.get_object()["kind"].if_string();
-    if (given == nullptr || std::string_view(*given) != name_of(kind)) continue;
-    Remote out{name, kind};
-    for (const json::key_value_pair& field : document.get_object())
-      DRUMLIN_TRY(read_remote_field(field.key(), field.value(), out));
-    return out;
+    if (name == name_of(kind)) return kind;
   }
-  return wrong_field("kind", "bucket, tier, kafka or nats");
+  return Status(Code::kInvalidArgument, "kind must be bucket, tier, kafka or nats");
+}
+
+// The lengths of the texts are checked later, with the other rules for a remote.
+Result<Remote> read_remote(const std::string& name, std::string_view body) {
+  const std::vector<JsonField> fields = remote_fields(body.size());
+  DRUMLIN_ASSIGN(const json::object given, read_json(body, JsonSchema{fields}));
+  DRUMLIN_ASSIGN(const Remote::Kind kind, remote_kind_named(string_in(given, "kind")));
+  Remote out{name, kind};
+  for (const auto& [field, member] : kRemoteTexts)
+    out.*member = string_in(given, field);
+  for (const auto& [field, member] : kRemoteLists) {
+    if (const json::value* const list = given.if_contains(field))
+      out.*member = json::value_to<std::vector<std::string>>(*list);
+  }
+  for (const auto& [field, member] : kRemoteFlags)
+    out.*member = is_set(given, field);
+  if (const json::value* const rate = given.if_contains("bytes_per_s")) {
+    out.bytes_per_s = rate->to_number<uint64_t>();
+    if (out.bytes_per_s > INT64_MAX)
+      return Status(Code::kInvalidArgument, "bytes_per_s is too large: 0 means no limit");
+  }
+  return out;
 }
 
 json::object remote_settings_json(const Remote& remote) {
