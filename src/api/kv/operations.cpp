@@ -551,7 +551,8 @@ Result<Response> find_transaction(const KvCall& call) {
   if (found->state == State::kUnknown) {
     return call.refuse(404, "UnknownTransaction",
                        "no transaction \"" + *name +
-                           "\" is known: there was none, or it ended more than 15 minutes ago");
+                           "\" is known: there was none, or its result is forgotten. Results are "
+                           "kept for 15 minutes, and less on a busy shard");
   }
   if (found->state == State::kPending) return json_response({{"state", "pending"}});
   const store::Transacted& done = found->transacted;

@@ -185,8 +185,9 @@ SETTING("audit.required", bool, audit_required, true,
     "Whether the node refuses changes while it [cannot write](AUDIT.md#failures) `audit.file`.")
 SETTING("storage.kv", std::string, kv_engine, "segment",
     "Storage engine. `\"segment\"`: metadata and bodies below 512 bytes in RocksDB, larger "
-    "bodies in append-only files. `\"file\"`: [one file per "
-    "body](DATA.md#a-file-for-each-object). `\"rocksdb\"`: everything in RocksDB. `\"memory\"`: "
+    "bodies in append-only files, and the largest in files of their own. "
+    "`\"file\"`: [one file per body](DATA.md#a-file-for-each-object). "
+    "`\"rocksdb\"`: everything in RocksDB. `\"memory\"`: "
     "everything in memory, rebuilt from the log at each start; the log is never truncated, and "
     "objects must be below 8 MiB. Fixed at the first start.")
 SETTING("storage.drives", std::vector<std::string>, drives, {},
@@ -246,7 +247,8 @@ SETTING("storage.reserve_bytes", uint64_t, reserve_bytes, 0,
 SETTING("storage.write_once_bytes", uint64_t, write_once_bytes, 64u << 10,
     "Bodies in log entries of at least this size [stay in the log "
     "file](DATA.md#bodies-that-are-written-once) instead of being copied to a segment. Under "
-    "load, so do those of a sixteenth of this size. 0: all are copied.")
+    "load, so do those of a sixteenth of this size. 0: all are copied, as with compression or "
+    "another `storage.sync` than `\"always\"`.")
 SETTING("storage.inline_bytes", uint64_t, inline_bytes, s3::Settings().inline_bytes,
     "Bodies up to this size are written to the log; larger ones are written once, as chunks. "
     "Below 8 MiB. Ignored if `storage.kv = \"memory\"`.")
@@ -424,8 +426,7 @@ TIMER("timers.scrub_ms", Duration, scrub, replica::Options().scrub,
 SETTING("encryption.key_file", std::string, key_file, {},
     "File with the keys for [encrypted objects](S3.md#encryption), one per line: a name and the "
     "output of `openssl rand -base64 32`. The first encrypts new objects; keep the others for "
-    "older ones. The same on all nodes. Empty: the cluster generates a key and stores it with "
-    "its catalogue.")
+    "older ones. The same on all nodes. Empty: the cluster generates and stores a key.")
 SETTING("encryption.transit_url", std::string, transit_url, {},
     "URL of a [key server](S3.md#key-server)'s transit engine for SSE-KMS, such as "
     "`https://HOST:8200/v1/transit`. Set it on all nodes. Empty: SSE-KMS uses the key ring.")

@@ -198,7 +198,7 @@ void few_copies(const Facts& facts, Findings& out) {
   const size_t copies = facts.registry->copies();
   if (copies >= 3) return;
   out.push_back({copies == 1 ? "each shard has one copy: the loss of a disk loses data"
-                             : "each shard has two copies, of which one votes",
+                             : "each shard has only two copies",
                  "requests fail while a node is stopped",
                  facts.registry->active_hosts() >= 3
                      ? "for redundancy, run `drumlin admin replicas 3`"

@@ -259,7 +259,7 @@ Status Repair::complete_or_defer(uint32_t shard, const shard::LargeBody& body, I
   if (services_.kv.durable() && !has_failed_for(shard, body.number))
     note_lack(shard, body.number, Lack::kOverdue);
   want(shard, body);
-  return {Code::kNotFound, "the leader has lost the body, and the other replicas are silent"};
+  return {Code::kNotFound, "the leader has lost the body; it is fetched in the background"};
 }
 
 Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,

@@ -50,7 +50,8 @@ class Repair {
                   Rate rate = Rate::kUnlimited);
   // Like complete(), for a body that an entry or a snapshot waits for. If the leader has lost it
   // and the other replicas are silent, it is left to want(), and the result is kNotFound too.
-  // Waiting would stop the whole shard for one body, perhaps for ever.
+  // Waiting would stop the whole shard for one body, perhaps for ever. While a body of the shard is
+  // overdue, only the leader is asked here.
   Status complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                            Rate rate = Rate::kUnlimited);
   // Like complete(), but in the background.
