@@ -48,6 +48,10 @@ class BucketChanges {
     std::map<std::string, std::string> documents = wanted.documents;
     if (const auto versioning = documents.extract("versioning"))
       DRUMLIN_TRY(set("versioning", versioning.mapped()));
+    if (wanted.keeps_retention) {
+      DRUMLIN_ASSIGN(const auto lock, changes_.read(path_ + "?object-lock"));
+      if (lock) documents.erase("object-lock");
+    }
     for (const auto& [subresource, document] : documents)
       DRUMLIN_TRY(set(subresource, document));
     DRUMLIN_TRY(changes_.set_quota("bucket", name_, wanted.quota));

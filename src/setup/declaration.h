@@ -18,6 +18,7 @@ using Quota = std::map<std::string, uint64_t>;
 
 struct Bucket {
   bool object_lock = false;
+  bool keeps_retention = false;       // none is declared, so the present default stays
   std::optional<std::string> policy;  // JSON; empty: none
   // S3's XML documents by their subresource, such as "lifecycle". Empty: none.
   std::map<std::string, std::string> documents;

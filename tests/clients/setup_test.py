@@ -117,6 +117,20 @@ class Apply(WorldTest):
         self.assertEqual(app.get_object(Bucket="photos", Key="a")["Body"].read(), b"x")
         self.assertEqual(self.apply("[setup.buckets.photos]"), ["nothing to change"])
 
+    def test_a_default_retention_stays_unless_it_is_declared(self) -> None:
+        def rule() -> object:
+            return self.s3.get_object_lock_configuration(Bucket="vault")["ObjectLockConfiguration"].get("Rule")
+
+        self.s3.create_bucket(Bucket="vault")
+        self.assertIn("set object-lock of bucket vault", self.apply("[buckets.vault]\nobject_lock = true"))
+        default = {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 3}}
+        self.s3.put_object_lock_configuration(
+            Bucket="vault", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled", "Rule": default})
+        self.assertEqual(self.apply("[buckets.vault]\nobject_lock = true"), ["nothing to change"])
+        self.assertEqual(rule(), default)
+        self.assertEqual(self.apply("[buckets.vault]\nretention = {}"), ["set object-lock of bucket vault"])
+        self.assertIsNone(rule())
+
     def test_a_wrong_file_names_its_line_and_changes_nothing(self) -> None:
         for text, said in (("[buckets.b]\nversionning = true", 'did you mean versioning?'),
                            ("[buckets.www.example.com]", "in quotes"),

@@ -338,7 +338,8 @@ class SetupReader {
       if (!versioning.value_or(true)) return wrong(table, "object lock needs versioning");
       versioning = true;
       std::string content = xml_text("ObjectLockEnabled", "Enabled");
-      if (retention) {
+      out.keeps_retention = !retention;
+      if (retention && !(*retention)->empty()) {
         DRUMLIN_ASSIGN(const std::string rule, to_xml("DefaultRetention", **retention));
         content += xml_element("Rule", rule);
       }
