@@ -1,6 +1,7 @@
 #include "s3/trace.h"
 
 #include "base/text/uri.h"
+#include "s3/access/sts.h"
 #include "s3/config/lock.h"
 #include "s3/routes.h"
 
@@ -56,6 +57,7 @@ void note_policies(const http::RequestHead& request, std::string_view form, Trac
 }
 
 bool is_change(const http::RequestHead& request) {
+  if (Sts::is_for(request)) return true;  // STS also issues credentials for a GET
   return request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS";
 }
 

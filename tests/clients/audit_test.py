@@ -256,6 +256,11 @@ class Failures(WithAudit):
         self.assertIn("audit log", self.assert_error("ServiceUnavailable", 503, self.put, "second")["Error"]["Message"])
         self.as_root(503, "PUT", "/v1/kv/things")
         self.as_root(503, "PUT", "/v1/s3/bucket/second", b"")
+        access_key, secret_key = self.root_key()
+        sts = new_client("sts", endpoint_url=self.node.s3, region_name=REGION, aws_access_key_id=access_key,
+                         aws_secret_access_key=secret_key)
+        by_get = send("GET", sts.generate_presigned_url("get_session_token", HttpMethod="GET"), None, None, None)
+        self.assertIn(b"audit log", by_get.body)
         self.assertEqual([each["Key"] for each in self.s3.list_objects_v2(Bucket="bucket")["Contents"]],
                          ["first", "mark-1"])
         self.ask(204, "DELETE", "/v1/session", self.sign_in(self.root_key()))

@@ -464,7 +464,7 @@ std::optional<Sts::Failure> Sts::answer_iam(ParsedRequest& asked, Answer& out) {
     return Failure{503, "Throttling", std::string(identity::RateLimits::kRefusal)};
   if (!settings_.iam)
     return Failure{403, "AccessDenied", "auth.admin_on_s3_port is off: use the API port"};
-  // A GET would pass while a required audit log is failing.
+  // Proxies log the URL of a GET, and may repeat the request.
   if (*out.changes && asked.head.method != "POST")
     return Failure{400, "ValidationError", "Send " + asked.action + " by POST"};
   iam::Answer answer = iam::answer({runtime_, store_, providers_, settings_.access_key,
