@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "http/date.h"
+#include "s3/routes.h"
 #include "tests/s3/harness.h"
 
 namespace drumlin::s3::test {
@@ -58,6 +59,20 @@ TEST_F(SigningTest, Version2OfAUrl) {
             "403 AccessDenied");
   EXPECT_EQ(brief(ask("GET", "/bucket/key", "", {{"Authorization", "AWS AKIDEXAMPLE:c2ln"}})),
             "400 InvalidRequest");
+}
+
+TEST_F(SigningTest, NoOperationCanBeAddedToAUrlOfVersion2) {
+  const std::string list = presign_v2("/bucket", "", "GET\n\n\n*\n/bucket");
+  EXPECT_EQ(brief(ask("GET", list + "&list-type=2")), "200");
+  EXPECT_EQ(brief(ask("GET", list + "&metadata=true")), "403 SignatureDoesNotMatch");
+  for (const Route& route : routes()) {
+    for (const std::string_view name : {route.subresource, route.parameter}) {
+      if (name.empty() || name == "list-type") continue;
+      EXPECT_EQ(brief(ask("GET", list + "&" + std::string(name) + "=1")),
+                "403 SignatureDoesNotMatch")
+          << name;
+    }
+  }
 }
 
 TEST_F(SigningTest, TargetsThatAProxyRewrites) {
