@@ -171,7 +171,8 @@ int run_admin_migrations(const Settings& settings, bool as_json) {
     }
     const uint64_t buckets = number("buckets_to_count");
     const uint64_t bodies = optional_count(now, "bodies_in_segments");
-    if (buckets + bodies == 0) fmt::print("there is nothing to migrate\n");
+    if (buckets + bodies == 0)
+      fmt::print("there is nothing to migrate at the present feature level\n");
     if (buckets > 0)
       fmt::print("to do: count the objects of {} parts of buckets, in the background\n", buckets);
     if (bodies > 0)

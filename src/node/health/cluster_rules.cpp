@@ -220,8 +220,8 @@ void bucket_narrow(const Facts& facts, Findings& out) {
     out.push_back({fmt::format("bucket {} has {} partitions, and a new one would get {}",
                                bucket.name, bucket.partitions, bucket.wanted),
                    "its requests and bytes are spread unevenly over the nodes",
-                   fmt::format("to widen it, back it up, and run `drumlin restore BACKUP --bucket "
-                               "{}=NEW --partitions {}`",
+                   fmt::format("to widen it, back it up to a new place, and run `drumlin restore "
+                               "BACKUP --bucket {}=NEW --partitions {}`",
                                bucket.name, bucket.wanted)});
   }
 }
