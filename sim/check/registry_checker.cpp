@@ -33,9 +33,10 @@ void RegistryChecker::applied(const AppliedCommands::Entry& entry) {
   if (put == nullptr || shard::decode_reply(entry.reply).value().code != Code::kOk) return;
   // A repeated command gets its first reply.
   if (!written_.insert(put->next.bytes).second) return;
-  // If salvage has lost the row, a node writes it again from its own copy of the registry.
+  // If salvage has lost the row, or found only an older one, a node writes it again from its own
+  // copy of the registry. That copy must be the newest.
   const bool restores =
-      plan_.damaged_bits != 0 && put->expected == 0 && put->next.version > version_;
+      plan_.damaged_bits != 0 && put->expected < version_ && put->next.version > version_;
   require(put->expected == version_ || restores,
           fmt::format("version {} replaces version {}, but was made from version {}",
                       put->next.version, version_, put->expected));
