@@ -14,13 +14,17 @@ namespace {
 using NodeState = placement::NodeRecord::State;
 
 // The first change of a cluster needs proof that all nodes are upgraded. Of a node that is away,
-// only the feature level of a shared shard gives that proof.
-bool can_change_without(const placement::Registry& registry, NodeId node) {
-  return registry.version != 0 || std::ranges::all_of(registry.nodes, [&](const auto& other) {
-           return std::ranges::any_of(registry.shards, [&](const placement::ShardRecord& shard) {
-             return shard.holders.contains(node) && shard.holders.contains(other.first);
-           });
-         });
+// only the feature level of a shared shard gives that proof, and an upgrade waits for that node.
+bool can_change_without(const Facts& facts, NodeId node) {
+  const placement::Registry& registry = *facts.registry;
+  if (registry.version != 0) return true;
+  const auto awaits_upgrade = [](const auto& own) { return own.second.below_level; };
+  if (std::ranges::any_of(facts.replicas, awaits_upgrade)) return false;
+  return std::ranges::all_of(registry.nodes, [&](const auto& other) {
+    return std::ranges::any_of(registry.shards, [&](const placement::ShardRecord& shard) {
+      return shard.holders.contains(node) && shard.holders.contains(other.first);
+    });
+  });
 }
 
 // A drain needs leaders, a place for each copy, and a source for each large body: it waits for
@@ -43,7 +47,7 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const bool drain_waits =
       registry.nodes.at(node).state == NodeState::kDraining && facts.bodies_overdue > 0;
   if (has_majorities && !drain_waits && registry.one_per_host(others).size() >= needed &&
-      can_change_without(registry, node))
+      can_change_without(facts, node))
     return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
                        node.value());
   const std::string replace = fmt::format("`drumlin admin replace {}`", node.value());

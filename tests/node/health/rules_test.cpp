@@ -317,6 +317,8 @@ TEST(HealthRules, ADrainIsNotAdvisedIfTheFirstChangeWouldWaitForTheLostNode) {
   near.registry.version = 0;
   near.lose({4});
   EXPECT_PRED2(says, near.condition("node_unreachable").next, "`drumlin admin drain 4`");
+  near.facts.replicas[1].below_level = true;  // node 4 was lost before its upgrade
+  EXPECT_PRED2(says, near.condition("node_unreachable").next, "`drumlin admin replace 4`");
 }
 
 TEST(HealthRules, ALostNodeIsReplacedIfItsDrainWaitsForBodies) {
