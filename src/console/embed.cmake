@@ -9,7 +9,7 @@ function(embed folder pattern prefix)
     endif()
     string(SHA256 hash "${text}")
     string(SUBSTRING ${hash} 0 16 hash)
-    string(APPEND rows "    {\"${prefix}${name}\", \"\\\"${hash}\\\"\", R\"drumlin_asset(${text})drumlin_asset\"},\n")
+    string(APPEND rows "    {\"${prefix}${name}\", \"\\\"${hash}\\\"\", R\"drumlin_asset(${text})drumlin_asset\"sv},\n")
   endforeach()
   set(rows "${rows}" PARENT_SCOPE)
 endfunction()
@@ -19,6 +19,9 @@ file(WRITE ${OUT} "// Made by embed.cmake.
 #include \"console/assets.h\"
 
 namespace drumlin::console {
+
+// With these literals the compiler need not count the bytes, which exceeds clang's limit of steps.
+using namespace std::string_view_literals;
 
 constexpr Asset kAssets[] = {
 ${rows}};

@@ -72,7 +72,6 @@ Status set_aside(Context& c, const RefusedMessage& refused) {
 Result<boost::json::object> handle_undelivered(Context& c, Remotes::Task task,
                                                const std::string& bucket,
                                                const std::string& after) {
-  using Task = Remotes::Task;
   const Instant end = c.runtime.clock().now() + store::kUndeliveredPageTime;
   const std::string prefix = bucket.empty() ? bucket : bucket + "/";
   auto page =
@@ -88,10 +87,10 @@ Result<boost::json::object> handle_undelivered(Context& c, Remotes::Task task,
     boost::json::error_code error;
     boost::json::value entry = boost::json::parse(got.body.view(), error);
     if (!entry.is_object()) continue;  // it has expired meanwhile
-    const Status sent = task == Task::kResend ? resend(c, entry.get_object()) : Status();
-    if (task == Task::kResend) entry.get_object()["delivered"] = sent.ok();
+    const Status sent = task == Remotes::Task::kResend ? resend(c, entry.get_object()) : Status();
+    if (task == Remotes::Task::kResend) entry.get_object()["delivered"] = sent.ok();
     if (!sent.ok()) entry.get_object()["error"] = sent.message();
-    if (task != Task::kList && sent.ok()) {
+    if (task != Remotes::Task::kList && sent.ok()) {
       DRUMLIN_TRY(c.ask(store::DeleteObject{kUndelivered, key, {}}).status());
     }
     entry.get_object().erase("event");  // of a group, in the encoding of the shards

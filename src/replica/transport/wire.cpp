@@ -191,8 +191,8 @@ Result<ProposeRequest> ProposeRequest::decode(Buffer frame) {
       rpc::parse<wire::ProposeRequest>(frame.view(), [&](wire::ProposeRequest::Reader root) {
         out.shard = root.getShard();
         out.timeout = std::chrono::milliseconds(root.getTimeoutMs());
-        const std::string_view command = bytes_of(root.getCommand());
-        out.command = std::move(frame).narrowed(command);
+        const std::string_view bytes = bytes_of(root.getCommand());
+        out.command = std::move(frame).narrowed(bytes);
         // Once in the log, every replica must apply the command, so it is checked here.
         return shard::decode_command(out.command.view()).status();
       }));
