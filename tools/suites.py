@@ -227,8 +227,22 @@ def suites(preset: str, wanted: Callable[[Test], bool], what: str) -> Callable[[
     return lambda run: run_tests(run, preset, wanted, what)
 
 
-def core_of(preset: str, *rooms: str) -> Callable[[Run], None]:
-    return suites(preset, lambda test: "core" in test.labels and bool(test.labels & set(rooms)), "in those rooms")
+# The rooms of the parts with AddressSanitizer. All others, and so each new one, belong to asan-front.
+ASAN_ROOMS = {
+    "asan-disk": {"base", "kv", "runtime", "bodies", "wal", "coding", "drives"},
+    "asan-raft": {"raft", "replica", "router", "rpc", "shard", "placement", "txn"},
+    "asan-sim": {"sim", "host"},
+}
+
+
+def asan_part_of(test: Test) -> str | None:
+    if "core" not in test.labels:
+        return None
+    return next((part for part, rooms in ASAN_ROOMS.items() if test.labels & rooms), "asan-front")
+
+
+def with_asan(part: str) -> Callable[[Run], None]:
+    return suites("asan", lambda test: asan_part_of(test) == part, "in those rooms")
 
 
 def steps(name: str, *words: str) -> Callable[[Run], None]:
@@ -252,26 +266,23 @@ class Part:
 # In the order in which continuous integration takes them in turn: long and short ones mixed. With a prime number of
 # them, each comes first even if commits arrive in groups.
 PARTS = {
-    "asan-disk": Part(200, "what writes to disk, with AddressSanitizer and UBSan",
-                      core_of("asan", "base", "kv", "runtime", "bodies", "wal")),
+    "asan-disk": Part(200, "what writes to disk, with AddressSanitizer and UBSan", with_asan("asan-disk")),
     "clients": Part(600, "the other suites with real clients", suites("release", other_clients, "of clients")),
     "campaigns": Part(80, "property campaigns", suites("release", labelled("fuzz"), "a campaign")),
     "swarm": Part(200, "400 simulated seeds, which must reach every rare branch",
                   suites("release", labelled("swarm"), "a swarm")),
-    "asan-raft": Part(620, "consensus and shards, with AddressSanitizer and UBSan",
-                      core_of("asan", "raft", "replica", "router", "rpc", "shard", "placement")),
+    "asan-raft": Part(620, "consensus and shards, with AddressSanitizer and UBSan", with_asan("asan-raft")),
     "tsan": Part(80, "the suites with real threads under ThreadSanitizer",
                  suites("tsan", labelled("host"), "of threads")),
     "builds": Part(800, "the same seeds as clang and a debug build make them, and under valgrind",
                    steps("reproduce", "tools/reproduce", "--builds", "release,clang", "--seeds", "1..3")),
     "scenarios": Part(750, "60 seeds of each scenario; 100 nodes",
                       suites("release", labelled("scenarios"), "of scenarios")),
-    "asan-front": Part(820, "what clients talk to, with AddressSanitizer and UBSan",
-                       core_of("asan", "api", "auth", "http", "node", "observe", "s3", "server", "tls", "bench",
-                               "backup", "notify", "transfer")),
+    "asan-front": Part(1100, "what clients talk to, and all other rooms, with AddressSanitizer and UBSan",
+                       with_asan("asan-front")),
     "fuzz": Part(780, "each decoder of foreign bytes under libFuzzer, 5 s",
                  steps("fuzz", "tools/fuzz", "--seconds", "5")),
-    "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan", core_of("asan", "sim", "host")),
+    "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan", with_asan("asan-sim")),
     "packages": Part(300, "the Debian package, the archive and the image, each on a root file system of its own",
                      suites("release", labelled("package"), "of packages")),
     "kubernetes-upgrade": Part(240, "the latest release's chart upgraded; a rollout with a pod down; new drives",
