@@ -197,6 +197,15 @@ class ConditionKeysTest(WithUsers):
         self.denied(self.alice.copy_object, **copy)
         self.alice.copy_object(Bucket=self.name, **copy, TaggingDirective="REPLACE")
 
+    def test_a_copy_cannot_keep_a_tag_that_is_denied(self) -> None:
+        self.alice.put_object(**self.at, Body=b"x", Tagging="public=yes")
+        self.alice.put_object(Bucket=self.name, Key="plain", Body=b"x", Tagging="public=no")
+        for action in ("s3:PutObject", "s3:PutObjectTagging"):
+            self.policy(self.statement("Deny", action, StringEquals={"s3:RequestObjectTag/public": "yes"}))
+            self.denied(self.alice.copy_object, Key="copy", CopySource=self.at)
+            self.alice.copy_object(Bucket=self.name, Key="copy", CopySource=self.at, TaggingDirective="REPLACE")
+            self.alice.copy_object(Bucket=self.name, Key="copy", CopySource=f"{self.name}/plain")
+
     def test_a_reader_sees_a_lock_only_with_the_permission(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html"""
         self.alice.put_object(**self.at, **lock(days=1), ObjectLockLegalHoldStatus="ON")

@@ -32,7 +32,7 @@ std::shared_ptr<const auth::PolicyContext> policy_context(const AdmissionRequest
                                                           const auth::Principal& who,
                                                           const Settings& settings);
 
-// Returns a copy of the context with the object tags from the request's body.
+// Returns a copy of the context with object tags from a request's body or a copy's source.
 std::shared_ptr<const auth::PolicyContext> with_new_tags(
     const std::shared_ptr<const auth::PolicyContext>& context, const shard::Pairs& tags);
 

@@ -388,6 +388,7 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
   if (copies_tags && !same) {
     DRUMLIN_S3_TRY(may_read_tags(context, from));
     writer.access.also.push_back("s3:PutObjectTagging");
+    writer.access.in.context = with_new_tags(writer.access.in.context, attributes.tags);
   }
   Context writing = context.as(writer);
   DRUMLIN_S3_ASSIGN(attributes.lock, lock_of(context, request));
