@@ -1,5 +1,6 @@
 """Settings of buckets, nodes and events in the console. The browser's steps are in js/console/settings.mjs."""
 
+import collections.abc
 import datetime
 import json
 import signal
@@ -8,7 +9,7 @@ import sys
 import unittest
 
 from browser_test import CHROMIUM
-from with_api import Json, eventually
+from with_api import Json, call_api, eventually
 from with_console import WithConsole
 from with_sessions import send
 from with_tenants import WithTenants, allow, policy_of
@@ -93,6 +94,31 @@ class Settings(WithConsole, WithTenants):
 
         self.play("editSettings", perform)
         self.assertEqual(self.settings_of("kept")["cors"], [cors])
+
+    def test_a_form_does_not_overwrite_a_newer_setting(self) -> None:
+        at = {"Bucket": "stale"}
+        self.s3.create_bucket(**at, ObjectLockEnabledForBucket=True)
+
+        def text(action: str, **more: str) -> str:
+            return json.dumps(policy_of(allow(action, Resource="arn:aws:s3:::stale/*", **more)))
+
+        def put_user_policy(action: str) -> None:
+            self.assertLess(call_api(self.world, "PUT", "/v1/policies/stale", text(action).encode())[0], 300)
+
+        put_user_policy("s3:PutObject")
+        lock = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 3}}}
+        changes: dict[str, collections.abc.Callable[[], object]] = {
+            "Add policy": lambda: self.s3.put_bucket_policy(**at, Policy=text("s3:PutObject", Principal="*")),
+            "Edit policy": lambda: put_user_policy("s3:GetObject"),
+            "Delete policy": lambda: self.s3.put_bucket_policy(**at, Policy=text("s3:GetObject", Principal="*")),
+            "Edit encryption": lambda: self.s3.put_bucket_encryption(**at, ServerSideEncryptionConfiguration={
+                "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}}]}),
+            "Edit default": lambda: self.s3.put_object_lock_configuration(**at, ObjectLockConfiguration=lock)}
+        self.play("staleForms", lambda form: changes[form]())
+        self.assertIn("s3:GetObject", self.s3.get_bucket_policy(**at)["Policy"])
+        self.assertIn(b"s3:GetObject", call_api(self.world, "GET", "/v1/policies/stale")[1])
+        self.assertIn("aws:kms", repr(self.s3.get_bucket_encryption(**at)))
+        self.assertEqual(self.s3.get_object_lock_configuration(**at)["ObjectLockConfiguration"], lock)
 
     def test_policy_errors_show_their_line(self) -> None:
         self.s3.create_bucket(Bucket="lines")

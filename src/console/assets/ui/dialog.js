@@ -80,3 +80,14 @@ export function resultDialog(title, ...content) {
     content, h("div.form-buttons", button("Done", close, { kind: "primary" })),
   ], true);
 }
+
+/**
+ * Keeps a form from overwriting what was saved after its page had loaded.
+ * @param {Element | string | undefined} shown
+ * @param {Element | string | undefined} current
+ */
+export function requireUnchanged(shown, current) {
+  const same = shown instanceof Element && current instanceof Element
+    ? shown.isEqualNode(current) : shown === current;
+  if (!same) throw new Error("Someone has changed this meanwhile. Reload the page to see it.");
+}

@@ -116,6 +116,23 @@ export async function editSettings({ tab, ask }) {
 }
 
 /** @param {Stage} stage */
+export async function staleForms({ tab, ask }) {
+  const settings = "buckets/stale/settings";
+  for (const [route, opener] of [
+    [settings, "Add policy"], ["policies/stale", "Edit policy"], [settings, "Delete policy"],
+    [settings, "Edit encryption"], [settings, "Edit default"],
+  ]) {
+    await tab.go("buckets");
+    await tab.go(route);
+    await tab.click(opener);
+    await ask(opener);
+    await tab.dialog.locator("[type=submit]").click();
+    await tab.see("Someone has changed this meanwhile", tab.dialog);
+    await tab.click("Cancel");
+  }
+}
+
+/** @param {Stage} stage */
 export async function policyLines({ tab }) {
   /** @param {string} principal */
   const policy = (principal) => `{

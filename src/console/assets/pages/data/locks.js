@@ -5,7 +5,7 @@ import { getSetting, putSetting } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { date, localTime, plural } from "../../lib/format.js";
 import { textOf } from "../../lib/xml.js";
-import { formDialog } from "../../ui/dialog.js";
+import { formDialog, requireUnchanged } from "../../ui/dialog.js";
 import { badge, body, button, card, facts, muted, row } from "../../ui/elements.js";
 import { checkbox, field, numberField, select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
@@ -94,9 +94,10 @@ function editDefault(bucket, current) {
     ],
     action: "Save",
     done: "Object lock saved.",
-    run({ mode, period, unit }) {
+    async run({ mode, period, unit }) {
       if (mode && !period) throw new Error("Choose how long versions are retained.");
-      return putSetting({ bucket }, "object-lock", ["ObjectLockConfiguration", [
+      requireUnchanged(current, await getSetting({ bucket }, "object-lock"));
+      await putSetting({ bucket }, "object-lock", ["ObjectLockConfiguration", [
         ["ObjectLockEnabled", "Enabled"],
         ["Rule", mode ? [["DefaultRetention", [["Mode", mode], [unit, period]]]] : undefined],
       ]]);

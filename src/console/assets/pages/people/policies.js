@@ -5,7 +5,7 @@ import { may } from "../../api/session.js";
 import { h } from "../../lib/dom.js";
 import { date, indented } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
-import { formDialog } from "../../ui/dialog.js";
+import { formDialog, requireUnchanged } from "../../ui/dialog.js";
 import {
   body, button, card, codeBlock, empty, facts, itemLink, muted, page, row, stack,
 } from "../../ui/elements.js";
@@ -64,9 +64,8 @@ const policiesPage = () => page({
 /** @param {string} name */
 function policyDetails(name) {
   const url = () => path`/v1/policies/${name}`;
-  const fetch = () => Promise.all([
-    request("GET", url()).then((response) => response.text()).then(indented), fetchPolicies(),
-  ]);
+  const fetchText = () => request("GET", url()).then((response) => response.text()).then(indented);
+  const fetch = () => Promise.all([fetchText(), fetchPolicies()]);
   /** @param {string} current */
   const edit = (current) => formDialog({
     title: `Edit ${name}`,
@@ -74,7 +73,10 @@ function policyDetails(name) {
     fields: policyField(current),
     action: "Save",
     done: "Policy saved.",
-    run: ({ text }) => savePolicy(url(), text),
+    async run({ text }) {
+      requireUnchanged(current, await fetchText());
+      await savePolicy(url(), text);
+    },
   });
   return load(fetch, ([text, policies]) => {
     const policy = policies.find((candidate) => candidate.name === name);

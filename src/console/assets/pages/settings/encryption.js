@@ -3,7 +3,7 @@
 import { getSetting, putSetting } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { findAll, textOf } from "../../lib/xml.js";
-import { formDialog } from "../../ui/dialog.js";
+import { formDialog, requireUnchanged } from "../../ui/dialog.js";
 import { badge, body, button, card, row } from "../../ui/elements.js";
 import { checkbox, field, select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
@@ -42,7 +42,8 @@ const edit = (bucket, rule) => formDialog({
     if (key && method !== "aws:kms") throw new Error("Choose a named key, or clear the key name.");
     if (/[^!-~]/.test(key)) throw new Error("A key name has only ASCII, without spaces.");
     if (blocked && !method) throw new Error("To refuse keys of clients, choose a method.");
-    const children = withChildren(await fetchRule(bucket), {
+    requireUnchanged(rule, await fetchRule(bucket));
+    const children = withChildren(rule, {
       ApplyServerSideEncryptionByDefault:
         [[["SSEAlgorithm", method], ["KMSMasterKeyID", key || undefined]]],
       BlockedEncryptionTypes: blocked ? [[["EncryptionType", "SSE-C"]]] : [],

@@ -5,7 +5,7 @@ import { s3Url } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { indented } from "../../lib/format.js";
 import { memberOf, spansOf } from "../../lib/json-source.js";
-import { confirmDialog, formDialog } from "../../ui/dialog.js";
+import { confirmDialog, formDialog, requireUnchanged } from "../../ui/dialog.js";
 import {
   body, button, card, codeBlock, muted, notice, row, toggle,
 } from "../../ui/elements.js";
@@ -104,26 +104,34 @@ export function policyCard(bucket, { may }) {
   const example = JSON.stringify({
     Version: "2012-10-17", Statement: [reading(bucket, { AWS: "arn:aws:iam:::user/NAME" })],
   }, null, 2);
-  /** @type {(label: string, value: string) => import("../../lib/dom.js").Child} */
-  const edit = (label, value) => may("PutBucketPolicy") && button(label, () => formDialog({
+  const fetch = () => fetchPolicy(bucket).then((text) => text && indented(text));
+  /** @type {(label: string, shown?: string) => import("../../lib/dom.js").Child} */
+  const edit = (label, shown) => may("PutBucketPolicy") && button(label, () => formDialog({
     title: "Bucket policy",
     wide: true,
-    fields: policyArea("text", { value, required: true }),
+    fields: policyArea("text", { value: shown ?? example, required: true }),
     action: "Save",
     done: "Policy saved.",
-    run: ({ text }) => savePolicy(policyUrl(bucket), text),
+    async run({ text }) {
+      requireUnchanged(shown, await fetch());
+      await savePolicy(policyUrl(bucket), text);
+    },
   }), { kind: "small" });
-  const remove = () => confirmDialog({
+  /** @param {string} shown */
+  const remove = (shown) => confirmDialog({
     title: "Delete policy",
     text: "What the policy allows or denies will no longer apply.",
     done: "Policy deleted.",
-    run: () => request("DELETE", policyUrl(bucket)),
+    async run() {
+      requireUnchanged(shown, await fetch());
+      await request("DELETE", policyUrl(bucket));
+    },
   });
-  const fetch = () => fetchPolicy(bucket).then((text) => text && indented(text));
   return card({ title: "Policy", about: "Shares the bucket with other users, or the public." },
     load(fetch, (text) => body(text === undefined
-      ? h("div.spread", muted("No policy."), edit("Add policy", example))
+      ? h("div.spread", muted("No policy."), edit("Add policy"))
       : [codeBlock(text, "Policy"), row(
         edit("Edit policy", text),
-        may("DeleteBucketPolicy") && button("Delete policy", remove, { kind: "small" }))])));
+        may("DeleteBucketPolicy")
+          && button("Delete policy", () => remove(text), { kind: "small" }))])));
 }
