@@ -24,14 +24,18 @@ Status cannot(std::string message) {
   return {Code::kFailedPrecondition, std::move(message)};
 }
 
+std::string name_for_check(Context& c, const shard::Remote& tier) {
+  return fmt::format("{}{}/check-{:016x}", tier.prefix, c.settings.cluster_id(),
+                     c.runtime.secure_u64());
+}
+
 // Does all that the mover will do.
 Status check_tier(Context& c, const shard::Remote& tier, S3Server& server, Instant deadline) {
   const auto send = [&](transfer::Request request) {
     request.deadline = deadline;
     return server.client().send(request);
   };
-  const std::string name = fmt::format("{}{}/check-{:016x}", tier.prefix, c.settings.cluster_id(),
-                                       c.runtime.secure_u64());
+  const std::string name = name_for_check(c, tier);
   transfer::Request put = server.request("PUT", name);
   put.body = name;
   if (!tier.storage_class.empty()) put.headers.set(shard::kStorageClassHeader, tier.storage_class);
@@ -202,14 +206,45 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
   return {};
 }
 
-// Users choose the keys of their copies, and could overwrite the only copy of a moved body. Another
-// name of the same server is not recognised.
-Status check_apart(const Context& c, const shard::Remote& remote) {
+// Whether the keys of `copies` find an object that was written to the tier.
+Result<bool> share_bucket(Context& c, const shard::Remote& tier, const shard::Remote& copies) {
+  const Instant deadline = after(c.runtime.clock(), kCheckTime);
+  const auto send = [&](const shard::Remote& to, const char* method, const std::string& name) {
+    const EntryPtr entry = Entry::of(c, to, 1);
+    transfer::Request request = entry->server->request(method, name);
+    request.deadline = deadline;
+    return entry->server->client().send(request).status();
+  };
+  const std::string name = name_for_check(c, tier);
+  DRUMLIN_TRY(send(tier, "PUT", name));
+  const Status found = send(copies, "HEAD", name);
+  DRUMLIN_TRY(send(tier, "DELETE", name));
+  if (!found.is(Code::kNotFound)) DRUMLIN_TRY(found);
+  return found.ok();
+}
+
+// Users choose the keys of their copies, and could overwrite the only copy of a moved body.
+// `asks_servers`: a server may have several addresses.
+Status check_apart(Context& c, const shard::Remote& remote, bool asks_servers) {
+  std::vector<shard::Remote> others;  // the directory can change while a server is asked
   for (const auto& [key, entry] : c.directory.remotes()) {
     const shard::Remote& other = entry->record;
-    if (other.kind == remote.kind || other.is_broker() || other.removed ||
-        other.urls != remote.urls || other.bucket != remote.bucket)
-      continue;
+    if (other.kind != remote.kind && !other.is_broker() && !other.removed &&
+        other.bucket == remote.bucket)
+      others.push_back(other);
+  }
+  for (const shard::Remote& other : others) {
+    Result<bool> shares = other.urls == remote.urls;
+    if (!*shares && asks_servers) {
+      shares = remote.kind == Kind::kTier ? share_bucket(c, remote, other)
+                                          : share_bucket(c, other, remote);
+    }
+    if (!shares.ok()) {
+      return cannot(fmt::format(
+          "{} has a bucket of that name, and it cannot be checked whether that is the same: {}",
+          other.name, shares.status().message()));
+    }
+    if (!*shares) continue;
     return cannot(fmt::format(
         "{} uses that bucket, and a tier cannot share one with replication: choose another bucket",
         other.name));
@@ -233,10 +268,12 @@ Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::Ch
   DRUMLIN_TRY(check_remote(remote));
   if (old && remote == old->record) return ChangeOutcome::kUnchanged;
   DRUMLIN_TRY(c.router.require_level(shard::kRemotes));
-  DRUMLIN_TRY(check_apart(c, remote));
+  DRUMLIN_TRY(check_apart(c, remote, false));
   if (request.checks && !old) DRUMLIN_TRY(check_predecessor(c, reader, remote));
   if (request.checks && !(old && connects_alike(remote, old->record)))
     DRUMLIN_TRY(try_remote(c, remote));
+  if (request.checks && !(old && old->record.urls == remote.urls))
+    DRUMLIN_TRY(check_apart(c, remote, true));
   if (old) DRUMLIN_TRY(check_new_address(c, reader, remote, old->record));
   if (!request.dry_run) DRUMLIN_TRY(store_record(c, remote, old ? old->version : 0));
   return old ? ChangeOutcome::kChanged : ChangeOutcome::kCreated;
@@ -247,6 +284,7 @@ Result<ChangeOutcome> act_on(Context& c, const TierReader& reader, store::Change
   request.remote = old.record;
   if (request.task == Task::kCheck) {
     DRUMLIN_TRY(try_remote(c, old.record));
+    DRUMLIN_TRY(check_apart(c, old.record, true));
     return ChangeOutcome::kUnchanged;
   }
   if (request.task == Task::kRemove) DRUMLIN_TRY(check_unused(c, reader, old.record));

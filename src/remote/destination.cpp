@@ -157,9 +157,13 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
   const transfer::Attributes lock = lock_of(object.attributes.lock, work_.c.now());
   const bool holds = object.attributes.lock.hold;
   const bool may_release = lock_changed && object.attributes.lock.hold_was_set;
-  if (holds != has.contains(transfer::kLegalHold) && (holds || may_release)) {
+  // Keys that may not read holds see none, so a release is sent in any case.
+  const bool shows_hold = has.contains(transfer::kLegalHold);
+  if (holds ? !shows_hold : may_release) {
     const std::string status = xml_text("Status", holds ? "ON" : "OFF");
-    DRUMLIN_TRY(put_setting(version, id, "legal-hold", xml_element("LegalHold", status)));
+    const Status sent = put_setting(version, id, "legal-hold", xml_element("LegalHold", status));
+    const bool has_no_locks = sent.is(Code::kInvalidArgument) || sent.is(Code::kUnsupported);
+    if (holds || shows_hold || !has_no_locks) DRUMLIN_TRY(sent);
   }
   // Without a retention here, the destination's own default stays.
   const std::string mode = value_of(lock, transfer::kLockMode);

@@ -189,6 +189,52 @@ class ToDrumlin(WithReplication):
         self.s3.put_object_legal_hold(**ours, LegalHold={"Status": "OFF"})
         self.assertEqual(their_lock(), ("OFF", 2099))
 
+    def test_a_hold_is_released_by_keys_that_cannot_read_it(self) -> None:
+        self.pair(ObjectLockEnabledForBucket=True)
+        self.replicate(rule("far"))
+        self.put("k", ObjectLockLegalHoldStatus="ON")
+        self.await_delivery("far")
+        self.theirs.put_bucket_policy(Bucket="copies", Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObjectLegalHold",
+             "Resource": "arn:aws:s3:::copies/*"}]}))
+        self.assertNotIn("ObjectLockLegalHoldStatus", self.theirs.head_object(Bucket="copies", Key="k"))
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "OFF"})
+        self.await_delivery("far")
+        self.theirs.delete_bucket_policy(Bucket="copies")
+        self.assertEqual(self.theirs.head_object(Bucket="copies", Key="k")["ObjectLockLegalHoldStatus"], "OFF")
+
+    def test_a_released_hold_needs_no_locks_at_the_destination(self) -> None:
+        self.pair(ObjectLockEnabledForBucket=True)
+        versioned_bucket(self.theirs, "plain")
+        self.add("remote", "plain", self.other, "plain")
+        self.replicate(rule("plain"))
+        self.put("k")
+        self.await_delivery("plain")
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "OFF"})
+        self.await_delivery("plain")
+        self.assertEqual(self.status("k"), "COMPLETED")
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "ON"})
+        wait_for("the hold is refused", lambda: self.status("k") == "FAILED")
+        self.s3.put_object_legal_hold(Bucket="source", Key="k", LegalHold={"Status": "OFF"})
+        self.drumlin("admin", "remote", "resume", "plain")
+        wait_for("the copy is as the version", lambda: self.status("k") == "COMPLETED", 30)
+
+    def test_a_tiers_bucket_is_recognised_under_another_address(self) -> None:
+        self.pair({"notifications.private_networks": "127.0.0.0/8,::1/128"})
+        self.theirs.create_bucket(Bucket="cold")
+        keys = [f"--{name.replace('_', '-')}={self.other.cluster.keys[name]}" for name in ("access_key", "secret_key")]
+        alias = self.other.nodes[0].s3.replace("127.0.0.1", "localhost")
+        self.add("tier", "COLD", self.other, "cold/bodies")
+        self.assertIn("cannot share", self.drumlin("admin", "remote", "add", "same", alias + "/cold", *keys, code=1))
+        self.drumlin("admin", "tier", "remove", "COLD")
+        self.theirs.create_bucket(Bucket="used")
+        self.add("remote", "first", self.other, "used")
+        self.assertIn("cannot share", self.drumlin("admin", "tier", "add", "LATE", alias + "/used", *keys, code=1))
+        self.assertEqual(keys_in(self.theirs, "cold") + keys_in(self.theirs, "used"), [])
+        third = self.start()
+        third.s3().create_bucket(Bucket="used")
+        self.add("tier", "LATE", third, "used")
+
     def test_a_write_that_the_other_side_has_yet_to_send_is_not_covered(self) -> None:
         self.pair_in_two_directions()
         self.drumlin("admin", "remote", "pause", "back", world=self.other)
