@@ -142,6 +142,7 @@ class Coded(WithDrives):
         self.start_nodes(3, 2)
         self.first, self.second, self.third = self.nodes
         admin(self.first, "coding", "4+2", "--now")
+        await_coding(self.world, coded_bodies=len(SIZES))
         for node in self.nodes:
             self.await_files(node, 2 * len(SIZES))
         self.stop(self.third)
@@ -205,6 +206,7 @@ class NewCluster(WithDrives):
     def test_the_survivor_adopts_the_drives_of_the_others(self) -> None:
         survivor = self.start_nodes(3, 1)
         admin(survivor, "coding", "4+2", "--now")
+        await_coding(self.world, coded_bodies=len(SIZES))
         for node in self.nodes:
             self.await_files(node, 2 * len(SIZES))
         self.stop(*self.nodes)
@@ -213,8 +215,12 @@ class NewCluster(WithDrives):
         subprocess.run([survivor.binary, "force-new-cluster", "--accept-loss", "--config", survivor.config],
                        check=True, capture_output=True, timeout=120)
         self.start_again(survivor)
-        for node in self.nodes[1:]:
-            admin(survivor, "drive", "add", "--adopt", node.drives[0])
+        admin(survivor, "drive", "add", "--adopt", self.nodes[1].drives[0])
+        self.read_all()
+        await_coding(self.world, fragment_bytes=sum(SIZES))  # coding is off, so each body becomes whole
+        unneeded = self.nodes[2].drives[0]
+        self.assertIn("outdate files", admin(survivor, "drive", "add", "--adopt", unneeded, check=False).stderr)
+        self.assertEqual(len(body_files(unneeded)), 2 * len(SIZES))
         self.read_all()
         self.done()
 

@@ -116,10 +116,13 @@ Result<std::vector<drives::FileId>> check_for_adoption(drives::DriveQueue& drive
     tally.others.insert(tally.others.end(), tally.ahead.begin(), tally.ahead.end());
     return std::move(tally.others);
   }
+  const char* const why = tally.others.empty()
+                              ? "none of its files matches how this cluster stores its objects now "
+                                "(deletes and conversions outdate files)"
+                              : "its files differ from the objects of this cluster";
   return Status(
       Code::kFailedPrecondition,
-      std::string(tally.others.empty() ? "none of its files belongs to an object of this cluster"
-                                       : "its files differ from the objects of this cluster") +
+      std::string(why) +
           ", and another cluster may need them. Nothing was changed. To use this path, mount an "
           "empty drive there, and add that");
 }
