@@ -66,6 +66,10 @@ class WithFiles(unittest.TestCase):
     def start(self, world: World) -> None:
         self.world = self.enterContext(world)
         world.failed = True  # prints the logs, unless the test reaches done()
+        # Bodies become files only at a feature level that a new cluster reaches soon after it is ready, but not while
+        # a node is down.
+        wait_until("all shards have the newest level", lambda: all(
+            ask(world, "/v1/migrations", at)["shards_below"] == 0 for at in range(len(world.nodes))))
         self.s3 = world.s3()
         self.s3.create_bucket(Bucket=self.BUCKET)
         self.objects: dict[str, bytes] = {}
