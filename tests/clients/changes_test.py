@@ -16,7 +16,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from with_api import eventually
+from with_api import at_newest_level, eventually
 from with_users import WithUsers
 from world import BINARY, World, run_javascript
 
@@ -251,12 +251,6 @@ class ChangesOnThreeNodes(ChangesOnOneNode):
                     self.assertEqual(sizes, list(range(key, 180, 7)))
 
 
-def at_newest_level(world: World) -> bool:
-    status = json.loads(subprocess.run([BINARY, "admin", "status", "--json", "--config", world.nodes[0].config],
-                                       check=True, capture_output=True, timeout=60).stdout)
-    return all(shard["feature_level"] == status["known_feature_level"] for shard in status["shards"])
-
-
 class MinioListens(unittest.TestCase):
     def test_notifications(self) -> None:
         with World() as world:
@@ -267,7 +261,6 @@ class MinioListens(unittest.TestCase):
             world.s3().create_bucket(Bucket="photos")
             path = "/photos/?events=s3%3AObjectCreated%3A%2A&events=s3%3AObjectRemoved%3A%2A&ping=1&prefix=&suffix="
             request = urllib.request.Request(world.nodes[0].s3 + path, headers=world.signed("GET", path))
-            # The shards of a new cluster reach their feature level some ticks after it is ready.
             eventually(lambda: at_newest_level(world))
             with world.open(request) as stream:
                 self.assertEqual(json.loads(stream.readline()), {"Records": []})

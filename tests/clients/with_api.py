@@ -32,6 +32,12 @@ def call_api(world: World, method: str, target: str, body: bytes | None = None, 
             return error.code, error.read()
 
 
+def at_newest_level(world: World) -> bool:
+    """A new cluster reaches it some ticks after it is ready, but not while a node is down."""
+    answers = (call_api(world, "GET", "/v1/migrations", node=at) for at in range(len(world.nodes)))
+    return all(status == 200 and json.loads(body)["shards_below"] == 0 for status, body in answers)
+
+
 def eventually(condition: typing.Callable[[], object]) -> None:
     for _ in range(1200):
         if condition():

@@ -6,7 +6,7 @@ import random
 import typing
 import unittest
 
-from with_api import call_api
+from with_api import at_newest_level, call_api
 from world import World, cluster
 
 from growing import Json, wait_until  # isort: skip
@@ -66,10 +66,7 @@ class WithFiles(unittest.TestCase):
     def start(self, world: World) -> None:
         self.world = self.enterContext(world)
         world.failed = True  # prints the logs, unless the test reaches done()
-        # Bodies become files only at a feature level that a new cluster reaches soon after it is ready, but not while
-        # a node is down.
-        wait_until("all shards have the newest level", lambda: all(
-            ask(world, "/v1/migrations", at)["shards_below"] == 0 for at in range(len(world.nodes))))
+        wait_until("bodies become files", lambda: at_newest_level(world))
         self.s3 = world.s3()
         self.s3.create_bucket(Bucket=self.BUCKET)
         self.objects: dict[str, bytes] = {}
