@@ -73,9 +73,10 @@ void S3Workload::check_answer(const Op& op, Instant began, const S3Answer& answe
     allowed = (denied && may_deny) || (too_skewed(answer) && skew + S3Client::kPatience > 15min);
   } else if (answer.status == 500) {
     // The operator may have given up a drive with the only copy, and adopts it only later.
-    const bool given_up = world_.chaos().probes().contains("sim.drive_given_up") &&
-                          is_one_of(op, {OpKind::kGet, OpKind::kOldKey, OpKind::kReadIf});
-    allowed = only_reads(op) ? given_up : answer.headers.get("x-drumlin-outcome") == "unknown";
+    const bool reads_a_body =
+        is_one_of(op, {OpKind::kGet, OpKind::kOldKey, OpKind::kReadIf}) || copies_object(op);
+    allowed = (reads_a_body && world_.chaos().probes().contains("sim.drive_given_up")) ||
+              (!only_reads(op) && answer.headers.get("x-drumlin-outcome") == "unknown");
   } else if (answer.status == 501) {
     // The first release stores no tags (docs/COMPATIBILITY.md), and a copy has those of its source.
     allowed = has_first_release(plan_) && (op.kind == OpKind::kSetTags || copies_object(op));
