@@ -93,10 +93,30 @@ bool Supervision::await(const DrillSteps& steps) {
       [&] { return "the operator still " + steps.activity; });
 }
 
+bool Supervision::restart_in_order() {
+  Cluster& cluster = parts_->cluster;
+  Cluster::Nodes running = 0;
+  for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
+    if (!cluster.running(node)) continue;
+    running |= 1U << (node - 1);
+    cluster.stop(node);
+  }
+  const auto stopping = [&] { return cluster.still_stopping(running); };
+  if (!wait(
+          "stop", [&] { return stopping().empty(); }, stopping)) {
+    return false;
+  }
+  cluster.boot_all(running);
+  return true;
+}
+
 bool Supervision::lose_objects(const std::function<bool()>& converge) {
   LossDrill& drill = parts_->losses;
   drill.store_objects();
   if (!await(drill.steps()) || !converge()) return false;
+  // Nodes keep new files open. Without a restart they can still read them after their deletion.
+  const bool restarts = parts_->world.stream("restart before the loss").chance(3, 4);
+  if (restarts && !(restart_in_order() && converge())) return false;
   parts_->hides_data = true;
   drill.lose_objects();
   return await(drill.steps()) && converge();

@@ -50,6 +50,7 @@ class Supervision {
   bool wait(const std::string& checker, const std::function<bool()>& done,
             const std::function<std::string()>& why_not);
   bool await(const DrillSteps& steps);
+  bool restart_in_order();
   bool lose_objects(const std::function<bool()>& converge);
   void survive_a_disaster();
 
