@@ -151,7 +151,8 @@ class Cluster {
   // --- what goes wrong ---
   uint64_t budget = kEnough;  // proposals that are still taken; later ones: kUnavailable
   uint64_t lost_replies = 0;  // proposals that are applied and answered with kOutcomeUnknown
-  std::string stuck_bucket;   // proposals that hold these bytes: kUnavailable
+  std::string stuck_bucket;   // proposals that hold these bytes fail with `stuck_code`
+  Code stuck_code = Code::kUnavailable;
   std::string replace_reply;  // if not empty: what proposals are answered with
   Status refuse_proposals;    // if not OK: the answer to each
   std::map<uint32_t, Status> refuse_queries;
@@ -226,7 +227,7 @@ class Cluster {
     ++proposals;
     DRUMLIN_TRY(refuse_proposals);
     if (!stuck_bucket.empty() && command.view().find(stuck_bucket) != std::string::npos) {
-      return Status(Code::kUnavailable, "the test says so");
+      return Status(stuck_code, "the test says so");
     }
     if (budget == 0) return Status(Code::kUnavailable, "the test says so");
     if (budget != kEnough) --budget;
@@ -259,5 +260,13 @@ class Cluster {
   rpc::Nodes::Channels connected;
   std::deque<rpc::Nodes> clients;
 };
+
+// Brings all shards to the newest feature level.
+inline void raise_all(Cluster& c) {
+  const auto client = c.client();
+  const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
+  for (uint32_t s = 0; s < kShards; ++s)
+    ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
+}
 
 }  // namespace drumlin::router::test

@@ -341,7 +341,10 @@ Status Buckets::remove(std::string_view name, const Call& call) {
     if (now.is(Code::kNotFound)) return no_such_bucket(name);
     DRUMLIN_TRY(now.status());
     const Status may = policies_.may_use(*now, {}, call);
-    if (!may.ok()) return visible(now->state) ? may : no_such_bucket(name);
+    if (!may.ok() && !visible(now->state)) return no_such_bucket(name);
+    // A new policy needs the request's context. The front adds it if the cached record needs it.
+    if (may.is(Code::kUnavailable)) remember(*now);
+    DRUMLIN_TRY(may);
     // Compares the owner again: the bucket may be deleted and made by another user meanwhile.
     DRUMLIN_ASSIGN(const Reply begun,
                    catalogue(command_of(shard::BeginOwnedDelete{std::string(name), now->owner}),

@@ -6,14 +6,6 @@
 namespace drumlin::router::test {
 namespace {
 
-// Each shard counts from here on.
-void raise_all(Cluster& c) {
-  const auto client = c.client();
-  const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
-  for (uint32_t s = 0; s < kShards; ++s)
-    ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
-}
-
 TEST(Usage, IsTheSumOfAllPartitions) {
   Cluster c;
   c.run([&] {
@@ -45,6 +37,25 @@ TEST(Usage, ReportsAnUnfinishedCount) {
     EXPECT_FALSE(router->ask(store::ListUsage{}, c.in(5s)).value().counted);
     c.refuse_queries[2] = Status(Code::kUnsupported, "unknown kind of query: 7");
     EXPECT_TRUE(router->ask(store::ListUsage{}, c.in(5s)).is(Code::kUnsupported));
+  });
+}
+
+TEST(Usage, ALargeWriteIsNotAdmittedByAnEarlierMeasurement) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto here = c.router();
+    const auto there = c.router();
+    ASSERT_TRUE(here->create_bucket("bbb", c.in(5s)).ok());
+    const store::Configure quota{"bbb", "quota", shard::quota_item({.bytes = 1000})};
+    ASSERT_TRUE(here->ask(quota, c.in(5s)).ok());
+    const auto put = [&](Router& router, const char* key, size_t bytes) {
+      return router.put_object("bbb", key, {}, Blob(std::string(bytes, 'x')), {}, c.in(5s))
+          .status();
+    };
+    ASSERT_TRUE(put(*here, "a", 1).ok());
+    ASSERT_TRUE(put(*there, "b", 900).ok());
+    EXPECT_TRUE(put(*here, "c", 900).is(Reason::kOverQuota));
   });
 }
 

@@ -204,6 +204,20 @@ TEST_F(OwnersTest, EveryOperationOfAnotherIsDenied) {
 
 // A node that remembers the former life of a bucket must neither let its former owner in nor keep
 // the present one out.
+// The front repeats a request with its context only if check_bucket() asks for that too.
+TEST_F(OwnersTest, ADeleteThatMeetsANewPolicyRefreshesTheCachedRecord) {
+  run([&] {
+    raise_all(c);
+    ASSERT_TRUE(here->create_bucket("b", maker(alice)).ok());
+    ASSERT_TRUE(there->check_bucket("b", c.as_user(alice)).ok());
+    const std::string policy = R"({"Statement": {"Effect": "Allow", "Principal": "*",
+        "Action": "s3:GetObject", "Resource": "arn:aws:s3:::b/*"}})";
+    ASSERT_TRUE(here->ask(store::Configure{"b", "policy", policy}, c.in(5s)).ok());
+    EXPECT_EQ(there->delete_bucket("b", c.as_user(alice)).code(), Code::kUnavailable);
+    EXPECT_EQ(there->check_bucket("b", c.as_user(alice)).code(), Code::kUnavailable);
+  });
+}
+
 TEST_F(OwnersTest, ABucketMadeAgainByAnotherIsAnothers) {
   run([&] {
     ASSERT_TRUE(here->create_bucket("b", maker(alice)).ok());
