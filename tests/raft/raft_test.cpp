@@ -253,5 +253,15 @@ TEST(RaftDeath, WhatCannotBeIsACheck) {
   EXPECT_DEATH(raft.step(m), "CHECK failed");
 }
 
+TEST(Raft, ALateProofOfRemovalSparesLaterEntries) {
+  Log log(0);
+  log.append(noop(1, 1));
+  log.append(noop(2, 1));
+  Raft raft(config_of(1, {1, 2, 3}), HardState{Term(1), NodeId()}, std::move(log), LogIndex());
+  const Membership others{{NodeId(2), NodeId(3)}, {}, {}};
+  EXPECT_FALSE(raft.leave({Term(1), LogIndex(1), others}));
+  EXPECT_TRUE(raft.leave({Term(1), LogIndex(2), others}));
+}
+
 }  // namespace
 }  // namespace drumlin::raft

@@ -62,8 +62,9 @@ struct ReplicaSetTest : ::testing::Test {
       table.emplace(GroupId(shard), voters);
     }
     RecoveredLogs logs(ids, 1u << 20);
+    if (before_open) before_open(logs);
     set.emplace(*services, table, std::map<NodeId, rpc::Peer*>{});
-    world.run([&] { ASSERT_TRUE(set->open(logs).ok()); });
+    storage->meanwhile(0s, [&] { ASSERT_TRUE(set->open(logs).ok()); });
     set->admit();
   }
   void receive(uint32_t shard, raft::Message message) {
@@ -108,6 +109,7 @@ struct ReplicaSetTest : ::testing::Test {
   std::optional<Services> services;
   std::optional<ReplicaSet> set;
   std::vector<raft::Message> sent;
+  std::function<void(RecoveredLogs&)> before_open;
 };
 
 TEST_F(ReplicaSetTest, AnEmptyAppendTravelsBehindTheEntriesThatItAsksAbout) {
@@ -143,6 +145,48 @@ TEST_F(ReplicaSetTest, ALargeWriteGetsMoreTimeBeforeItCountsAsAStall) {
   };
   EXPECT_EQ(ticks_until_stall(0, 10), 5u);
   EXPECT_EQ(ticks_until_stall(1, 4u << 20), 13u);
+}
+
+TEST_F(ReplicaSetTest, TidyingThatFailedIsRetriedAfterTheNextFlush) {
+  open(1, {NodeId(1)});
+  Groups none;
+  const Space space(*services);
+  Compaction compaction(*services, none, space);
+  storage->kv.tidyings = {Status(Code::kNoSpace, "full"), Status()};
+  Cancellation stop;
+  world.spawn("compaction", [&] { compaction.run(stop); });
+  settle();
+  EXPECT_EQ(storage->kv.tidyings.size(), 1u);
+  world.run([&] { compaction.press(); });
+  settle();
+  EXPECT_EQ(storage->kv.tidyings.size(), 0u);
+  world.run([&] { stop.cancel(); });
+}
+
+// The replica may have acknowledged every entry up to the later end.
+TEST_F(ReplicaSetTest, AfterTwoLossesTheLaterEndOfTheLogCounts) {
+  for (const uint64_t first_end : {2u, 9u}) {
+    before_open = [&](RecoveredLogs& logs) {
+      storage->meanwhile(0s, [&] {
+        const auto record_loss = [&](wal::Superblock& block) {
+          block.losses[GroupId(0)] = {1, true, Term(1), LogIndex(first_end), "wal/x"};
+        };
+        ASSERT_TRUE(storage->superblock().change(record_loss).ok());
+      });
+      const auto nothing = [](GroupId, LogIndex, LogIndex) {
+        return Result<std::vector<wal::Record>>(std::vector<wal::Record>());
+      };
+      const wal::Hole hole{"wal/y", 64, "damaged", {}, /*any_group=*/true, false};
+      ASSERT_TRUE(logs.hole(hole, nothing).ok());
+      const raft::Entry fifth{Term(1), LogIndex(5), raft::EntryKind::kNoop, Blob()};
+      ASSERT_TRUE(logs.visit(record_of(GroupId(0), fifth)).ok());
+      ASSERT_TRUE(logs.finish().ok());
+    };
+    set.reset();
+    open(1, {NodeId(1), NodeId(2)});
+    EXPECT_EQ(storage->superblock().get().losses.at(GroupId(0)).known_index,
+              LogIndex(std::max<uint64_t>(first_end, 5)));
+  }
 }
 
 TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {
@@ -305,6 +349,18 @@ TEST_F(ReplicaSetTest, ProposalsOfAllGroupsWaitForTheirCommitWithinOneLimit) {
   const auto large = propose(2, 600);
   settle();
   EXPECT_EQ(*large, Code::kOk) << "one is always taken";
+}
+
+TEST_F(ReplicaSetTest, ALeaderWithoutAMajorityConfirmsNoCut) {
+  open(1, {NodeId(1)});
+  lead(0);
+  WritePause pause(world);
+  WaitQueue applied(world.scheduler(), world.clock());
+  CutParticipant cuts(0, set->group(0)->core(), set->group(0)->applier(), pause, applied,
+                      [](Instant) { return not_leader({}); });
+  const LogEnd end = cuts.pause(1s).value();
+  ASSERT_TRUE(cuts.resume(end));
+  world.run([&] { EXPECT_TRUE(cuts.confirm(end, after(world.clock(), 1s)).is(Code::kNotLeader)); });
 }
 
 }  // namespace

@@ -199,6 +199,26 @@ TEST_F(SnapshotsTest, RowsThatDoNotMatchTheirHashAreNotTaken) {
   expect_the_same();
 }
 
+TEST_F(SnapshotsTest, ARowThatCannotBeReadDoesNotPassForTheEnd) {
+  leader.storage.kv.bad = leader.rows_of_generation(1).back();
+  wire.far = [this](SnapshotPart part) {
+    EXPECT_FALSE(part.last);
+    return deliver(std::move(part));
+  };
+  send();
+  EXPECT_TRUE(follower.installed.empty());
+}
+
+TEST_F(SnapshotsTest, AnInterruptedTransferReturnsItsTurn) {
+  wire.far = [this](SnapshotPart part) {
+    leader.snapshots->stop();
+    return deliver(std::move(part));
+  };
+  send();
+  EXPECT_EQ(parts, 1u);
+  EXPECT_EQ(wire.snapshot_turns(kFollower).available(), 2u);
+}
+
 // The receiver has started anew in the middle.
 TEST_F(SnapshotsTest, APartWithoutThoseBeforeItIsRefused) {
   wire.far = [this](SnapshotPart part) -> Result<SnapshotReply> {

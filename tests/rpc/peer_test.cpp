@@ -64,6 +64,22 @@ TEST_F(PeerTest, CallThatIsGivenUpBeforeItLeftIsNotSent) {
     EXPECT_TRUE(call(kEcho, "late", -1s).is(Code::kUnavailable)) << "known not done";
     EXPECT_EQ(call(kEcho, "next").value(), "1:next") << "the connection lives";
     EXPECT_EQ(echo.requests, 1u);
+    ASSERT_TRUE(world.sleep_for(10ms).ok());
+    EXPECT_EQ(peer->queued_bytes(), 0u);
+  });
+}
+
+TEST_F(PeerTest, ACallThatBreaksWhileItIsWrittenHasAnUnknownOutcome) {
+  world.capacity = 1024;
+  run([&] {
+    Status status;
+    world.spawn("caller", [&] { status = call(kEcho, std::string(500'000, 'x')).status(); });
+    for (int turn = 0; turn < 10; ++turn)  // no sleep: the pipes have no latency
+      world.scheduler().yield();
+    server->stop();
+    ASSERT_TRUE(world.sleep_for(10s).ok());
+    EXPECT_EQ(echo.requests, 0u);
+    EXPECT_TRUE(status.is(Code::kOutcomeUnknown)) << status.to_string();
   });
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -64,8 +65,17 @@ class MapKv final : public kv::Kv, private kv::Upkeep {
   bool damaged = false;  // nothing can be read
   std::string bad;       // a key that no cursor passes: it has to be sought beyond
   size_t flushes = 0;
+  std::deque<Status>
+      tidyings;  // the results of the next calls of tidy(); untidy while there are any
 
  private:
+  bool untidy(bool /*tight*/) const override { return !tidyings.empty(); }
+  Status tidy() override {
+    DRUMLIN_CHECK(!tidyings.empty());
+    Status result = std::move(tidyings.front());
+    tidyings.pop_front();
+    return result;
+  }
   std::vector<std::string> take_damaged() override {
     std::vector<std::string> out;
     for (const auto& [key, value] : lost_) {

@@ -49,6 +49,7 @@ struct Replicas final : ReplicaSet {
     Result<Blob> call(rpc::Kind /*kind*/, Rope /*payload*/, Instant /*deadline*/) override {
       ++set.calls;
       set.asked.push_back(node);
+      if (node == set.lacking) return Status(Code::kFailedPrecondition, "not here");
       if (!set.others.ok()) return set.others.status();
       return Blob(*set.others);
     }
@@ -59,6 +60,7 @@ struct Replicas final : ReplicaSet {
   Other second{*this, NodeId(2)};
   Other third{*this, NodeId(3)};
   Result<std::string> others = Status(Code::kUnavailable, "there are none");  // what they say
+  NodeId lacking;  // does not have what `others` says
   size_t calls = 0;
   std::vector<NodeId> asked;
 };
@@ -357,6 +359,21 @@ TEST_F(ChunksTest, AreReadFromTheCachesWholeOrNotAtAll) {
   EXPECT_TRUE(cached(1, 0, 0, 1).is(Code::kWouldBlock)) << "not a replica";
 }
 
+TEST_F(ChunksTest, AReaderCountsFromItsLatestRead) {
+  open({NodeId(1)});
+  lead();
+  const uint64_t n = begin();
+  EXPECT_TRUE(store(n, 0, chunks[0]).ok());
+  const auto pass = [&] { world.run([&] { world.sleep_for(40s).ignore(); }); };
+  for (int reads = 0; reads < 2; ++reads) {
+    EXPECT_TRUE(set->read_cached(world, {0, drumlin::bodies::BodyKey::kChunks, n, 0}, 0, 1).ok());
+    pass();
+    EXPECT_TRUE(set->chunk_store().has_reader(0, n));
+  }
+  pass();
+  EXPECT_FALSE(set->chunk_store().has_reader(0, n));
+}
+
 // A follower that lacks bytes which other replicas have, or have not.
 struct RepairTest : ChunksTest {
   void SetUp() override { open({NodeId(1), NodeId(2)}); }
@@ -491,6 +508,18 @@ TEST_F(GateTest, WhatNobodyHasIsNotWaitedForForEver) {
   EXPECT_EQ(last(), LogIndex(3));
 }
 
+TEST_F(GateTest, AnEntryWhoseChunksDidNotComeIsAcceptedWhenItIsSentAgain) {
+  const std::vector<std::string> entries = {entry_of(shard::BeginBody{"b", 1, 1, 1, 1}),
+                                            entry_of(put(body_of(first, {chunks[0]})))};
+  receive(entries);
+  world.run([&] { world.sleep_for(2 * services->options.request_timeout).ignore(); });
+  ASSERT_EQ(last(), LogIndex(1));
+  set->others = chunks[0];
+  receive(entries);
+  world.run([&] { world.sleep_for(2s).ignore(); });
+  EXPECT_EQ(last(), LogIndex(2));
+}
+
 struct GateOfThreeTest : GateTest {
   void SetUp() override { open({NodeId(1), NodeId(3), NodeId(2)}); }
 };
@@ -503,6 +532,16 @@ TEST_F(GateOfThreeTest, TheLeaderIsAskedForChunksFirst) {
   world.run([&] { world.sleep_for(2s).ignore(); });
   EXPECT_EQ(last(), LogIndex(2));
   EXPECT_EQ(set->asked, std::vector<NodeId>{NodeId(2)});
+}
+
+TEST_F(GateOfThreeTest, AChunkThatTheLeaderLacksComesFromAnotherReplica) {
+  set->others = chunks[0];
+  set->lacking = NodeId(2);
+  receive(
+      {entry_of(shard::BeginBody{"b", 1, 1, 1, 1}), entry_of(put(body_of(first, {chunks[0]})))});
+  world.run([&] { world.sleep_for(2s).ignore(); });
+  EXPECT_EQ(last(), LogIndex(2));
+  EXPECT_TRUE(read(first, 0).ok());
 }
 
 // The others that have them may have stopped already.

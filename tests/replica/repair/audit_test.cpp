@@ -92,7 +92,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     services_.watch = this;
     services_.nodes.serve<SnapshotPart>([this](const SnapshotPart& part) -> Result<SnapshotReply> {
       if (!takes_parts) return Status(Code::kUnavailable, "not now");
-      ++parts;
+      if (++parts == 1 && before_first_part) before_first_part();
       return group->life().receive_snapshot(part);
     });
     for (const auto& [id, other] : all) {
@@ -160,6 +160,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   int states_given_up = 0;
   int parts = 0;  // of snapshots
   bool takes_parts = true;
+  std::function<void()> before_first_part;
 
  private:
   struct Pending {
@@ -207,8 +208,10 @@ struct AuditedShard : ::testing::Test {
         std::vector<raft::Message> messages;
         node->group->pump(messages);
         node->storage.settle();
-        for (raft::Message& message : messages)
-          all.at(message.to)->group->step(std::move(message));
+        for (raft::Message& message : messages) {
+          Node& receiver = *all.at(message.to);
+          if (&receiver != away) receiver.group->step(std::move(message));
+        }
       }
       world.run([] {});
     }
@@ -272,6 +275,7 @@ struct AuditedShard : ::testing::Test {
 
   drumlin::test::World world;
   std::map<NodeId, std::unique_ptr<Node>> all;
+  const Node* away = nullptr;  // gets no Raft messages
 };
 
 TEST_F(AuditedShard, EqualReplicasAreAskedOnceForWhatIsNew) {
@@ -370,6 +374,29 @@ TEST_F(AuditedShard, ARebuiltStateKeepsTheLogThatItNeeds) {
   spoiled.group->compact(before, /*pressed=*/true);
   EXPECT_EQ(spoiled.group->core().log().start(), LogIndex());
   put("l");
+  expect_the_same();
+}
+
+// Otherwise the follower needs another snapshot as soon as it has this one.
+TEST_F(AuditedShard, TheLogKeepsTheEntriesAfterASnapshotInTransfer) {
+  open(3);
+  Group& leading = *leader()->group;
+  Node& behind = follower();
+  away = &behind;
+  put("k");
+  const LogIndex snapshot = leading.applied();
+  leading.compact(snapshot, /*pressed=*/true);
+  WaitQueue released(world.scheduler(), world.clock());
+  behind.before_first_part = [&] { (void)released.wait(kNever); };
+  away = nullptr;
+  for (int round = 0; round < 20 && behind.parts == 0; ++round)
+    beat();
+  ASSERT_EQ(behind.parts, 1);
+  put("l");
+  leading.compact(leading.applied(), /*pressed=*/false);
+  EXPECT_EQ(leading.core().log().start(), snapshot);
+  world.run([&] { released.notify_all(); });
+  pass(2);
   expect_the_same();
 }
 

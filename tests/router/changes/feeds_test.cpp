@@ -9,10 +9,7 @@ namespace {
 TEST(Feeds, EntriesThatWereDeliveredAheadMakeNoEmptyPage) {
   Cluster c;
   c.run([&] {
-    const auto client = c.client();
-    const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
-    for (uint32_t s = 0; s < kShards; ++s)
-      ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
+    raise_all(c);
     const auto router = c.router();
     ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
     const auto read = [&](std::optional<feed::Position> after, size_t limit) {
@@ -40,14 +37,29 @@ TEST(Feeds, EntriesThatWereDeliveredAheadMakeNoEmptyPage) {
   });
 }
 
+TEST(Feeds, TheCursorOfAnotherBucketOfTheSameNameYieldsAGap) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
+    const auto read = [&](std::optional<feed::Position> after) {
+      return router->ask(store::ReadChanges{"bbb", "", std::move(after), 10}, c.in(5s)).value();
+    };
+    feed::Position position = read(std::nullopt).position;
+    EXPECT_FALSE(read(position).gap);
+    ++position.incarnation;
+    EXPECT_TRUE(read(position).gap);
+    router->stop();
+    ASSERT_TRUE(c.world.sleep_for(10s).ok());  // until the fibers that follow the partitions end
+  });
+}
+
 // The caller drops the changes outside the prefix of the returned record, and acknowledges them.
 TEST(Feeds, APullReturnsNoChangeThatIsNewerThanItsRecord) {
   Cluster c;
   c.run([&] {
-    const auto client = c.client();
-    const shard::RaiseLevel raise{shard::kNewestLevel, "a name"};
-    for (uint32_t s = 0; s < kShards; ++s)
-      ASSERT_TRUE(client->write(s, command_of(raise), c.in(5s)).ok());
+    raise_all(c);
     const auto router = c.router();
     const auto other = c.router();
     ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
@@ -66,6 +78,29 @@ TEST(Feeds, APullReturnsNoChangeThatIsNewerThanItsRecord) {
     ASSERT_EQ(pulled->each.size(), 1u) << "the first lease must have been returned";
     EXPECT_EQ(pulled->each[0].changes.size(), 2u);
     EXPECT_EQ(pulled->bucket.setting("group:g"), "/new");
+  });
+}
+
+TEST(Feeds, ASecondFirstReaderCompletesTheChangeThatTurnsTheFeedOn) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto first = c.router();
+    const auto second = c.router();
+    ASSERT_TRUE(first->create_bucket("bbb", c.in(5s)).ok());
+    const auto read = [&](Router& router) {
+      return router.ask(store::ReadChanges{"bbb", "", std::nullopt, 1}, c.in(5s)).code();
+    };
+    bool met = false;
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+      if (!holds_alternative<shard::ReopenRow>(command.payload) || std::exchange(met, true)) return;
+      EXPECT_EQ(read(*second), Code::kOk);
+    };
+    EXPECT_EQ(read(*first), Code::kOk);
+    EXPECT_TRUE(met);
+    first->stop();
+    second->stop();
+    ASSERT_TRUE(c.world.sleep_for(10s).ok());  // until the fibers that follow the partitions end
   });
 }
 

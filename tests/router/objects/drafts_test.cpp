@@ -111,5 +111,22 @@ TEST_F(DraftsTest, AnEmptyPartHasNoBody) {
   });
 }
 
+TEST_F(DraftsTest, ACompletionKeepsItsPartsWhenItsBucketRecordIsStale) {
+  run([&] {
+    raise_all(c);
+    const uint64_t upload =
+        router->ask(store::BeginUpload{"b", "k", {}, {}}, c.in(5s)).value().upload;
+    const store::Draft part = write();
+    ASSERT_TRUE(router->ask(store::PutPart{"b", "k", upload, 1, "e", {}, part}, c.in(5s)).ok());
+    end(part);
+    const auto other = c.router();
+    const store::Configure change{"b", "quota", shard::quota_item({.bytes = 1'000'000})};
+    ASSERT_TRUE(other->ask(change, c.in(5s)).ok());
+    const store::CompleteUpload complete{"b", "k", upload, {{1, part.body}}, {}, {}};
+    ASSERT_TRUE(router->ask(complete, c.in(5s)).ok());
+    EXPECT_EQ(router->get_object("b", "k", true, {}, 0, c.in(5s))->object.size, 5u);
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::router::test

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "router/txn/recovery.h"
 #include "shard/placement.h"
 #include "tests/router/cluster.h"
 
@@ -223,6 +224,54 @@ TEST_F(TransactionsTest, ARecreatedBucketIsFound) {
     EXPECT_EQ(get(key_in(1)), "2");
     ASSERT_TRUE(c.world.sleep_for(1s).ok());
     other->stop();
+  });
+}
+
+TEST_F(TransactionsTest, ANamedRefusalIsStoredIfAnotherShardCannotBeAsked) {
+  run([&] {
+    ASSERT_TRUE(transact({write(key_in(2), "2")}).ok());
+    const store::Transact wanted{{absent(key_in(2)), write(key_in(4), "no room")},
+                                 shard::RequestDigest{3, 6}};
+    c.stuck_bucket = "no room";
+    c.stuck_code = Code::kNoSpace;
+    EXPECT_EQ(router->ask(wanted, c.in(5s))->outcome, Code::kFailedPrecondition);
+    c.stuck_bucket.clear();
+    ASSERT_TRUE(router->delete_object("b", key_in(2), {}, c.in(5s)).ok());
+    EXPECT_EQ(router->ask(wanted, c.in(5s))->outcome, Code::kFailedPrecondition);
+  });
+}
+
+TEST(TransactionRecoveryTest, APrepareThatAFrozenShardHasRefusedEndsTheTransaction) {
+  struct Anchor final : replica::ReplicaSet {
+    using ReplicaSet::ReplicaSet;
+    std::vector<std::pair<uint32_t, shard::Locks::Open>> open_transactions() const override {
+      shard::Locks::Open open;
+      open.id = {1, 9, 1, 1};
+      open.others = {2};
+      open.index = 1;
+      open.numbers = {1};
+      return {{1, open}};
+    }
+  };
+  Cluster c;
+  replica::Services services = c.storage.services(c.world, c.world.observer());
+  Anchor own(services, {}, {});
+  c.run([&] {
+    raise_all(c);
+    // The session answers a Fence as it has answered the Prepare.
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+      shard::Reply refusal;
+      refusal.code = Code::kReadOnly;
+      const bool is_fence = holds_alternative<shard::Fence>(command.payload);
+      c.replace_reply = is_fence ? shard::encode(refusal) : "";
+    };
+    const auto client = c.client();
+    TransactionRecovery recovery(c.world, c.world.observer(), *client, own);
+    for (int scan = 0; scan < 2; ++scan) {
+      recovery.scan();
+      ASSERT_TRUE(c.world.sleep_for(TransactionRecovery::kTimeout).ok());
+    }
+    EXPECT_EQ(c.world.observer().metrics.total("drumlin_transactions_resolved_total"), 1);
   });
 }
 

@@ -153,6 +153,7 @@ TEST_F(PartsTest, OneOfThem) {
     EXPECT_EQ(part(method, "4").head.status, 416);
     EXPECT_FALSE(call(method, "/bucket/k").head.headers.has("x-amz-mp-parts-count"));
   }
+  EXPECT_EQ(call("GET", "/bucket/k", {}, {{"Range", "bytes=310-319"}}).body, two.substr(10, 10));
   const Answer beyond = part("GET", "4");
   EXPECT_EQ(brief(beyond), "416 InvalidPartNumber");
   EXPECT_EQ(element(beyond.body, "ActualPartCount"), "3");
