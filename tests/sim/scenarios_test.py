@@ -1,4 +1,4 @@
-"""Some seeds of the scenarios that reach what the default mix seldom does, and scenarios/pairs: none may fail.
+"""Some seeds of the scenarios that reach what the default mix seldom does, and the written plans: none may fail.
 
     tests/sim/scenarios_test.py DRUMLIN-SIM [SEEDS]
 """
@@ -16,7 +16,8 @@ SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "ap
 
 def main(binary, seeds):
     failed = 0
-    for plan in sorted(pathlib.Path("scenarios/pairs").glob("*.plan")):
+    folders = (pathlib.Path("scenarios", name) for name in ("pairs", "plans"))
+    for plan in sorted(plan for folder in folders for plan in folder.glob("*.plan")):
         done = subprocess.run([binary, "replay", plan], stdout=subprocess.PIPE, text=True, check=False)
         if done.returncode != 0:
             failed += 1
