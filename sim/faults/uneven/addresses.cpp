@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace drumlin::sim {
+namespace {
+
+constexpr Duration kTimeToNotice = 5s;
+
+}  // namespace
 
 AddressFaults::AddressFaults(World& world, const Plan& plan, Cluster& cluster,
                              std::function<void(uint32_t)> join)
@@ -13,6 +18,10 @@ AddressFaults::AddressFaults(World& world, const Plan& plan, Cluster& cluster,
       join_(std::move(join)),
       fate_(world.stream("addresses")) {
   cluster.on_boot([this](uint32_t node) { choose_contact(node); });
+  cluster.on_exit([this](uint32_t node, Exit /*how*/) {
+    if (!moved_ || !cluster_.was_removed(node)) return;
+    world_.at(world_.now() + kTimeToNotice, [this, node] { replace_contact(node); });
+  });
 }
 
 // A node that has not finished its join is known only by its address.
@@ -117,6 +126,18 @@ void AddressFaults::choose_contact(uint32_t node) {
     if (other == node || !is_member(other)) continue;
     cluster_.edit_config(node).join = cluster_.config(other).self().peer.to_string();
     return;
+  }
+}
+
+// A node that has not heard of the removal may know no other address. Its restart chooses a new one.
+void AddressFaults::replace_contact(uint32_t removed) {
+  const std::string address = cluster_.config(removed).self().peer.to_string();
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    node::Node* const running = cluster_.node(node);
+    if (running == nullptr || !is_member(node) || cluster_.config(node).join != address) continue;
+    if (running->parts().registry->get().was_removed(NodeId(removed))) continue;
+    cluster_.machine(node).kill();
+    world_.at(world_.now() + 1ms, [this, node] { cluster_.boot(node); });
   }
 }
 

@@ -1,7 +1,7 @@
 // AddressFaults: nodes without names get other addresses, and an operator does what
 // docs/SCALING.md says about that, and no more. The operator corrects `node.listen` and the
 // founders' `cluster.nodes`, restarts the founders whose list has changed, and gives all nodes
-// `--join` with the address of one of them.
+// `--join` with the address of one of them, and with another if that one is removed too early.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ class AddressFaults {
   void correct_settings(uint32_t node);
   void start_again();
   void choose_contact(uint32_t node);
+  void replace_contact(uint32_t removed);
 
   World& world_;
   const Plan& plan_;
