@@ -44,7 +44,8 @@ bool Oracle::can_see_rows(uint32_t node) const {
 // Whether a node whose rows cannot be seen now may have stored the copy since the last look.
 bool Oracle::may_be_in_unseen_rows(uint32_t shard, const shard::LargeBody& body,
                                    const FileFilter& gone) const {
-  for (uint32_t node = 1; node <= cluster_.nodes() && keeps_rows_ && !body.coded(); ++node) {
+  for (uint32_t node = 1; node <= cluster_.nodes() && !body.coded(); ++node) {
+    if (!keeps_rows_ && seen_with_files_.contains(node)) continue;
     const Storage system{node, &cluster_.machine(node).disk(), nullptr, true};
     if (cluster_.has_joined(node) && !can_see_rows(node) && !is_system_drive_lost(node) &&
         !gone({system, {shard, body.number}, true})) {
@@ -89,6 +90,11 @@ void Oracle::watch() {
     return content && read_intact(cluster_.machine(each.first.first), id, *content);
   });
   audit();
+  if (seen_with_files_.size() < cluster_.nodes() && cluster_.serves_all_features()) {
+    for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+      if (can_see_rows(node)) seen_with_files_.insert(node);
+    }
+  }
   world_.at(world_.now() + kOracleAuditInterval, [this] { watch(); });
 }
 

@@ -92,6 +92,8 @@ class Oracle {
   World& world_;
   Cluster& cluster_;
   const bool keeps_rows_;  // nodes may keep copies in rows for the whole run
+  // Until an audit has seen a node at the newest level, it may have earlier copies in rows.
+  std::set<uint32_t> seen_with_files_;
   std::vector<Shelved> shelf_;
   std::set<uint32_t> lost_system_drives_;
   std::vector<const Device*> leaving_;

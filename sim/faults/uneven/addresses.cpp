@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/parts.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -129,7 +131,7 @@ void AddressFaults::choose_contact(uint32_t node) {
   }
 }
 
-// A node that has not heard of the removal may know no other address. Its restart chooses a new one.
+// A node that has not heard of the removal may know no other address. A restart chooses a new one.
 void AddressFaults::replace_contact(uint32_t removed) {
   const std::string address = cluster_.config(removed).self().peer.to_string();
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
