@@ -155,7 +155,7 @@ class Group {
   CutParticipant cuts_;
   LifeCycle life_;
   LevelRaiser level_raiser_{led_shard()};
-  Mover mover_{led_shard()};
+  Mover mover_{led_shard(), level_raiser_};
   DateCorrector date_corrector_{led_shard()};
   Expirer expirer_{led_shard()};
   size_t counted_uncommitted_ = 0;  // this group's part of Services::uncommitted_bytes

@@ -36,6 +36,12 @@ void LevelRaiser::tick() {
   shard_.services.runtime.probe("replica.level_raised");
 }
 
+bool LevelRaiser::may_be_rising() const {
+  const Term term = shard_.core.term();
+  if (shard_.applier.applied_term() != term) return true;  // by an entry of a former leader
+  return raised_in_ == term && raised_to_ > shard_.applier.level();
+}
+
 void Mover::tick() {
   const ShardPlacement& placement = shard_.services.cluster.placement_of(shard_.id);
   if (!placement.target || *placement.target == shard_.core.members()) return;
@@ -43,9 +49,11 @@ void Mover::tick() {
   if (shard_.applier.level() < shard::kMembership || shard_.pause.active()) return;
   MoveFacts facts{shard_.core.members(), *placement.target, placement.copies,
                   shard_.loop.has_all_bodies(shard_.id)};
+  // A new member halts at a level that it does not serve, also one that is still in the log.
+  const uint32_t level =
+      raiser_.may_be_rising() ? shard_.services.options.known_level : shard_.applier.level();
   for (const NodeId node : facts.target.all()) {
-    if (shard_.services.cluster.level_of(node) >= shard_.applier.level())
-      facts.serve_level.insert(node);
+    if (shard_.services.cluster.level_of(node) >= level) facts.serve_level.insert(node);
     if (shard_.core.is_complete(node) &&
         (node == shard_.services.options.self || shard_.core.progress().at(node).can_lead))
       facts.ready.insert(node);

@@ -40,6 +40,8 @@ class LevelRaiser final : public LeaderDuty {
  public:
   using LeaderDuty::LeaderDuty;
   void tick() override;
+  // Whether the log may have a higher level than the shard has applied.
+  bool may_be_rising() const;
 
  private:
   Term raised_in_;          // the last term in which this leader proposed a higher level...
@@ -49,8 +51,12 @@ class LevelRaiser final : public LeaderDuty {
 // Takes the next step towards the shard's target: see members/member_change.h.
 class Mover final : public LeaderDuty {
  public:
-  using LeaderDuty::LeaderDuty;
+  Mover(LedShard shard, const LevelRaiser& raiser)
+      : LeaderDuty(std::move(shard)), raiser_(raiser) {}
   void tick() override;
+
+ private:
+  const LevelRaiser& raiser_;
 };
 
 // Corrects the shard's date if it has been in the future for a while.

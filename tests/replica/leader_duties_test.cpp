@@ -1,4 +1,4 @@
-// When a leader takes the date of its shard back.
+// When a leader takes the date of its shard back, and when it adds a node of an older release.
 #include "replica/leader_duties.h"
 
 #include <gtest/gtest.h>
@@ -12,30 +12,96 @@
 namespace drumlin::replica {
 namespace {
 
-// Node 1 of three leads a shard whose date is an hour in the future.
-struct DateCorrectorTest : ::testing::Test, Loop {
-  DateCorrectorTest() {
-    const auto command =
-        shard::command_of(shard::RaiseLevel{1, "a name"}, {}, world.clock().wall() + 1h);
+// Node 2 serves the level of membership changes, and is to become a voter beside node 1.
+struct GrowingCluster final : ClusterView {
+  GrowingCluster() {
+    placements_.resize(1);
+    placements_[0].target = raft::Membership{{NodeId(1), NodeId(2)}, {}, {}};
+  }
+  std::optional<uint32_t> level_of(NodeId /*node*/) const override { return shard::kMembership; }
+};
+
+// The only replica of a shard, on node 1.
+struct DutyTest : ::testing::Test, Loop {
+  static raft::Raft::Config config() {
+    raft::Raft::Config out;
+    out.self = NodeId(1);
+    out.voters = {NodeId(1)};
+    return out;
+  }
+  void apply_level(uint32_t level, WallTime time) {
+    const auto command = shard::command_of(shard::RaiseLevel{level, "a name"}, {}, time);
     const raft::Entry entry{Term(1), LogIndex(1), raft::EntryKind::kCommand,
                             Blob(shard::encode(command))};
     std::string reply;
     EXPECT_TRUE(applier->try_apply(entry, reply).ok());
   }
-  static raft::Raft::Config config() {
-    raft::Raft::Config out;
-    out.self = NodeId(1);
-    out.voters = {NodeId(1), NodeId(2), NodeId(3)};
-    return out;
+  LedShard led_shard() {
+    return {services,
+            *this,
+            GroupId(0),
+            core,
+            *applier,
+            pause,
+            [this](const shard::Payload& /*command*/) -> Result<raft::Proposed> {
+              ++proposals;
+              return raft::Proposed();
+            }};
   }
+
+  void wake(GroupId /*group*/) override {}
+  Semaphore& snapshot_turns(NodeId /*peer*/) override { return turns; }
+  void tell(NodeId /*to*/, uint8_t /*kind*/, std::string /*payload*/) override {}
+  void await_append(GroupId /*group*/, Lsn /*lsn*/, uint64_t /*append*/, LogIndex /*last*/,
+                    Term /*term*/) override {}
+
+  drumlin::test::World world;
+  drumlin::test::Storage storage;
+  GrowingCluster cluster;
+  Services made = storage.services(world, world.observer());
+  Services services{made.runtime, made.observer, made.wal,    made.hard_states,
+                    made.kv,      made.bodies,   nullptr,     made.superblock,
+                    made.nodes,   cluster,       made.options};
+  std::unique_ptr<Applier> applier = *Applier::open(services, 0);
+  raft::Raft core{config(), {}, raft::Log(1U << 20), LogIndex()};
+  WritePause pause{world};
+  Semaphore turns{world.scheduler(), world.clock(), 1};
+  int proposals = 0;
+};
+
+// Node 1 leads, and has applied the level that node 2 serves.
+struct MoverTest : DutyTest {
+  MoverTest() {
+    services.options.self = NodeId(1);
+    while (core.role() != raft::Role::kCandidate)
+      core.tick();
+    core.hard_state_persisted(core.take_output().hard_state.value());
+    const raft::Output output = core.take_output();
+    core.log_persisted(output.appends.at(0).id);
+    apply_level(shard::kMembership, world.clock().wall());
+  }
+  LevelRaiser raiser{led_shard()};
+  Mover mover{led_shard(), raiser};
+};
+
+TEST_F(MoverTest, AddsAnOlderNodeThatServesTheLevel) {
+  mover.tick();
+  EXPECT_TRUE(core.members().contains(NodeId(2)));
+}
+
+TEST_F(MoverTest, AddsNoOlderNodeWhileAHigherLevelIsInTheLog) {
+  raiser.tick();
+  ASSERT_EQ(proposals, 1);
+  mover.tick();
+  EXPECT_FALSE(core.members().contains(NodeId(2)));
+}
+
+// The shard's date is an hour in the future, and the cluster has three clocks.
+struct DateCorrectorTest : DutyTest {
+  DateCorrectorTest() { apply_level(1, world.clock().wall() + 1h); }
   // Returns the number of commands that the leader proposes in a minute.
   int corrections(bool peers_answer) {
-    int count = 0;
-    DateCorrector corrector({services, *this, GroupId(0), core, *applier, pause,
-                             [&](const shard::Payload& /*command*/) -> Result<raft::Proposed> {
-                               ++count;
-                               return raft::Proposed();
-                             }});
+    DateCorrector corrector(led_shard());
     world.run([&] {
       for (int second = 0; second < 60; ++second) {
         world.sleep_for(1s).ignore();
@@ -47,23 +113,11 @@ struct DateCorrectorTest : ::testing::Test, Loop {
         corrector.tick();
       }
     });
-    return count;
+    return proposals;
   }
 
   const ClusterTime* clocks() const override { return &time; }
-  void wake(GroupId /*group*/) override {}
-  Semaphore& snapshot_turns(NodeId /*peer*/) override { return turns; }
-  void tell(NodeId /*to*/, uint8_t /*kind*/, std::string /*payload*/) override {}
-  void await_append(GroupId /*group*/, Lsn /*lsn*/, uint64_t /*append*/, LogIndex /*last*/,
-                    Term /*term*/) override {}
 
-  drumlin::test::World world;
-  drumlin::test::Storage storage;
-  Services services = storage.services(world, world.observer());
-  std::unique_ptr<Applier> applier = *Applier::open(services, 0);
-  raft::Raft core{config(), {}, raft::Log(0), LogIndex()};
-  WritePause pause{world};
-  Semaphore turns{world.scheduler(), world.clock(), 1};
   std::array<rpc::PeerClock, 2> peers;
   ClusterTime time{
       world, world.observer(), NodeId(1), {{NodeId(2), &peers.at(0)}, {NodeId(3), &peers.at(1)}}};
