@@ -151,6 +151,13 @@ bool Raft::may_lead() const {
   return !damage_.certain && !state_lost_;
 }
 
+// A candidate may count this learner as a voter, by a change that a later leader has overwritten
+// here. If another voter has lost entries, the candidate cannot win without this vote, and only the
+// learner's log can.
+bool Raft::blocks_elections() const {
+  return refusals_as_learner_ > kPatientTimeouts && members().learners.contains(config_.self);
+}
+
 // At a timeout of one that may not lead.
 bool Raft::is_interim_leader() {
   leaderless_timeouts_ = leader_ == NodeId() ? leaderless_timeouts_ + 1 : 0;
@@ -181,7 +188,10 @@ void Raft::handle_vote_request(const Message& m) {
     probe("raft.vote_refused_by_lease");
     return;
   }
-  if (m.term >= term_ && !up_to_date(m)) probe("raft.vote_refused_by_log");
+  if (m.term >= term_ && !up_to_date(m)) {
+    probe("raft.vote_refused_by_log");
+    if (members().learners.contains(config_.self)) ++refusals_as_learner_;
+  }
   if (!pre && m.term > term_) become_follower(m.term, NodeId());
   Message reply;
   reply.type = pre ? MessageType::kPreVoteReply : MessageType::kVoteReply;

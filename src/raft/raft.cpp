@@ -84,6 +84,7 @@ void Raft::hard_state_persisted(HardState state) {
 
 void Raft::tick() {
   ++ticks_;
+  if (leader_ != NodeId()) refusals_as_learner_ = 0;
   if (role_ == Role::kLeader && state_lost_) end_standing_in();
   if (role_ == Role::kLeader) {
     if (++quorum_elapsed_ >= config_.election_ticks_max) check_quorum();

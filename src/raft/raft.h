@@ -280,6 +280,7 @@ class Raft {
   LogIndex members_index() const;
   bool alone() const;  // whether this replica is a quorum by itself
   bool may_campaign() const;
+  bool blocks_elections() const;
   Status may_change_members() const;
   void append_membership(const Membership& next);
   void track_members(LogIndex next);
@@ -319,6 +320,7 @@ class Raft {
   uint32_t election_elapsed_ = 0;
   uint32_t election_timeout_ = 0;
   uint32_t leaderless_timeouts_ = 0;  // in a row
+  uint32_t refusals_as_learner_ = 0;  // of candidates with older logs, since the last leader
   uint32_t standing_in_ticks_ = 0;
   Votes votes_;
 

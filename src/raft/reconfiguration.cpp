@@ -21,7 +21,7 @@ bool Raft::alone() const {
 
 // A voter whose demotion may not be committed can have the only log that is able to win.
 bool Raft::may_campaign() const {
-  if (members().votes(config_.self)) return true;
+  if (members().votes(config_.self) || blocks_elections()) return true;
   return members_index() > commit_ && members_at(members_index() - 1).votes(config_.self);
 }
 
@@ -133,7 +133,8 @@ void Raft::continue_change() {
   if (members().joint()) {
     if (log_.term_at(commit_) == term_) append_membership(members().leaving());
   } else if (!members().votes(config_.self) && transferee_ == NodeId()) {
-    resign();
+    // A learner that was elected stays until the voters have its log.
+    if (log_.term_at(commit_) == term_) resign();
   }
 }
 

@@ -73,6 +73,8 @@ void MembershipChecker::check_change(NodeId id, const Entry& entry, const Member
 
 void MembershipChecker::check_sent(NodeId id, const Message& m) {
   if (m.type == MessageType::kPreVoteReply) unanswered_ = NodeId();
+  const bool is_learner = newest(id).members.learners.contains(id);
+  if (m.type == MessageType::kPreVoteReply && m.reject && is_learner) refusing_learners_.insert(id);
   if (m.type == MessageType::kVoteReply && !m.reject) {
     const Damage& damage = cluster_.node(id).disk.damage;
     grants_[{m.to, m.term}][id] = damage.mark == 0 || damage.known_index != LogIndex();
@@ -82,7 +84,9 @@ void MembershipChecker::check_sent(NodeId id, const Message& m) {
     const InForce now = newest(id);
     const bool demotion_is_open = now.index > cluster_.node(id).raft->commit() &&
                                   in_force(id, now.index - 1).members.votes(id);
-    require(now.members.votes(id) || demotion_is_open, id, " campaigns, but is no voter");
+    const bool has_blocked = is_learner && refusing_learners_.contains(id);
+    require(now.members.votes(id) || demotion_is_open || has_blocked, id,
+            " campaigns, but is no voter");
   }
 }
 
@@ -112,7 +116,8 @@ void MembershipChecker::settled(NodeId id) const {
     throw Violation(id.to_string() + " has " + to_string(raft.members()) + ", but its log says " +
                     to_string(now.members));
   }
-  const bool demoted = !now.members.votes(id) && now.index <= raft.commit();
+  const bool demoted = !now.members.votes(id) && now.index <= raft.commit() &&
+                       raft.log().matches(raft.commit(), raft.term());
   require(!demoted || raft.role() != Role::kLeader || raft.transferee() != NodeId(), id,
           " stays leader after its demotion");
 }

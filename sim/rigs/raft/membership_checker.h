@@ -5,9 +5,11 @@
 //     committed, and voters change only through a joint state;
 //   - only a learner that has said that it is complete is promoted;
 //   - a leader was elected in each half, by a majority that remembers its log, or by all;
-//   - only voters campaign, and those that do not know their demotion to be committed;
+//   - only voters campaign, those that do not know their demotion to be committed, and learners
+//     that have refused a candidate;
 //   - a replica without a leader answers any candidate, whatever its own log says about the two;
-//   - leadership is handed only to a voter that stays one, and a demoted leader does not stay.
+//   - leadership is handed only to a voter that stays one, and a leader that is no voter does
+//     not stay once it has committed an entry.
 //
 // It counts majorities itself, without the functions of raft::Membership.
 #pragma once
@@ -49,6 +51,7 @@ class MembershipChecker {
   const Cluster& cluster_;
   const std::vector<Entry>& committed_;
   NodeId unanswered_;  // a candidate whose pre-vote must be answered in this step
+  Nodes refusing_learners_;
   std::map<std::pair<LogIndex, Term>, Membership> changes_;
   // By candidate and term: the voters that have granted, and whether they remember their logs.
   std::map<std::pair<NodeId, Term>, std::map<NodeId, bool>> grants_;
