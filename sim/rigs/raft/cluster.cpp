@@ -513,7 +513,8 @@ void Cluster::elect(NodeId id, const std::set<NodeId>& voters) {
 Term Cluster::newest_term() const {
   Term newest;
   for (const auto& [id, node] : nodes_) {
-    if (node.raft) newest = std::max(newest, node.raft->term());
+    // The leader of a node that is down may have replaced entries on its disk.
+    newest = std::max(newest, node.raft ? node.raft->term() : node.disk.state.term);
   }
   return newest;
 }
