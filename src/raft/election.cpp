@@ -153,9 +153,11 @@ bool Raft::may_lead() const {
 
 // A candidate may count this learner as a voter, by a change that a later leader has overwritten
 // here. If another voter has lost entries, the candidate cannot win without this vote, and only the
-// learner's log can.
+// learner's log can. Not with fewer than three voters: a sole voter that has lost committed entries
+// would elect the learner alone.
 bool Raft::blocks_elections() const {
-  return refusals_as_learner_ > kPatientTimeouts && members().learners.contains(config_.self);
+  return refusals_as_learner_ > kPatientTimeouts && members().learners.contains(config_.self) &&
+         members().voters.size() >= 3 && !members().joint();
 }
 
 // At a timeout of one that may not lead.
