@@ -1,4 +1,4 @@
-"""Some seeds of the scenarios that reach what the default mix seldom does, and the written plans: none may fail.
+"""Seeds of the scenarios that reach rare cases, and the written plans: none may fail.
 
     tests/sim/scenarios_test.py DRUMLIN-SIM [SEEDS]
 """
