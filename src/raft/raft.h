@@ -28,7 +28,7 @@
 // A change of membership (membership.h) takes effect on a replica as soon as it is in its log, and is
 // undone if it is truncated. Every replica answers votes and appends, whatever its own log says about
 // the members: that log may be behind. A leader that is no longer a voter resigns once that is
-// committed.
+// committed, and an undamaged voter has the committed log.
 #pragma once
 
 #include <deque>

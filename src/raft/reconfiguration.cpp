@@ -73,6 +73,7 @@ Status Raft::may_change_members() const {
   if (log_.term_at(commit_) != term_) return {Code::kUnavailable, "the leader is new"};
   if (members_index() > commit_ || members().joint())
     return {Code::kUnavailable, "another change of members is in progress"};
+  if (!members().votes(config_.self)) return {Code::kUnavailable, "the leader is about to resign"};
   return {};
 }
 
@@ -133,8 +134,12 @@ void Raft::continue_change() {
   if (members().joint()) {
     if (log_.term_at(commit_) == term_) append_membership(members().leaving());
   } else if (!members().votes(config_.self) && transferee_ == NodeId()) {
-    // A learner that was elected stays until the voters have its log.
-    if (log_.term_at(commit_) == term_) resign();
+    // A majority of damaged voters can commit, but none of them could succeed this leader.
+    const auto is_successor = [this](NodeId voter) {
+      return progress_.at(voter).sound && progress_.at(voter).match >= commit_;
+    };
+    if (log_.term_at(commit_) == term_ && std::ranges::any_of(members().voters, is_successor))
+      resign();
   }
 }
 

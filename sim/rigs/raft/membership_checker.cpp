@@ -118,8 +118,12 @@ void MembershipChecker::settled(NodeId id) const {
   }
   const bool demoted = !now.members.votes(id) && now.index <= raft.commit() &&
                        raft.log().matches(raft.commit(), raft.term());
-  require(!demoted || raft.role() != Role::kLeader || raft.transferee() != NodeId(), id,
-          " stays leader after its demotion");
+  if (!demoted || raft.role() != Role::kLeader || raft.transferee() != NodeId()) return;
+  for (const NodeId voter : now.members.voters) {
+    const Progress& progress = raft.progress().at(voter);
+    require(!progress.sound || progress.match < raft.commit(), id,
+            " stays leader after its demotion");
+  }
 }
 
 }  // namespace drumlin::raft::sim
