@@ -346,7 +346,9 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
       DRUMLIN_TRY(prepare(other->drive, id.shard));
       if (!other->drive->usable()) return {Code::kUnavailable, "the drive is not in use"};
       runtime_.probe("drives.duplicate_removed");
-      return unlink(*entry, file.drive, id);
+      DRUMLIN_TRY(unlink(*entry, file.drive, id));
+      damaged_.erase(id);  // the file that stays was just verified
+      return {};
     }
   }
   if (!drives_.is_leaving(*file.drive))

@@ -63,6 +63,7 @@ TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
     wait(60s);
     EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
     EXPECT_EQ(readable(1, 21), 20U);
+    EXPECT_TRUE(files->damaged().empty());
   });
 }
 

@@ -47,5 +47,9 @@ inline constexpr const char* kNextForLostFragments =
     "bring back the nodes and drives that `drumlin admin doctor` names, or adopt former ones with "
     "`drumlin admin drive add --adopt`; wipe none of them. If there are none, upload again or "
     "delete the objects that `drumlin admin verify` names";
+inline constexpr const char* kNextForDamagedObjects =
+    "start all nodes, adopt former drives with `drumlin admin drive add --adopt`, and run "
+    "`drumlin admin verify --deep`; upload again the objects that it still names, abort such "
+    "uploads, and run it once more";
 
 }  // namespace drumlin::node::health

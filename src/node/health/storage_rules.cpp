@@ -118,9 +118,7 @@ void strays_unconfirmed(const Facts& facts, Findings& out) {
 void objects_damaged(const Facts& facts, Findings& out) {
   if (!facts.has_unrepairable) return;
   out.push_back({"objects are damaged here, and no other node has given a good copy",
-                 "reads of them may fail",
-                 "start all nodes, and run `drumlin admin verify --deep`; upload again what it "
-                 "names, and run it once more"});
+                 "reads of them may fail", kNextForDamagedObjects});
 }
 
 void bodies_catching_up(const Facts& facts, Findings& out) {

@@ -33,9 +33,7 @@ Conditions judge_verification(const boost::json::object& report) {
   if (has("damaged_objects") || amount_in(report, "damaged") > amount_in(report, "mended")) {
     add("objects_damaged", Severity::kCritical,
         {"objects are damaged here, and no other node has given a good copy",
-         "reads of them may fail",
-         "start all nodes, and run `drumlin admin verify --deep`; upload again what it still "
-         "names"});
+         "reads of them may fail", kNextForDamagedObjects});
   }
   if (has("wrong")) {
     add("metadata_inconsistent", Severity::kCritical,
