@@ -108,15 +108,17 @@ Status after_creation(const Status& failure) {
 }
 
 Outcome<Response> create_with(const Context& context, const Request& request,
-                              const shard::Pairs& tags) {
-  DRUMLIN_S3_ASSIGN(const auto settings, first_settings(context, request.head.headers, tags));
+                              const shard::Pairs& settings, bool is_retry = false) {
   const std::string& name = request.target.bucket;
   const Status status = context.ask(store::CreateBucket{name}).status();
   if (status.is(Code::kAlreadyExists)) {
     const bool only_new = request.head.headers.has("If-None-Match");
-    if (context.settings.region == kClassicRegion && !only_new)
-      return create_again(context, request, settings);
-    return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
+    if (context.settings.region != kClassicRegion || only_new)
+      return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
+    Outcome<Response> again = create_again(context, request, settings);
+    if (again.ok() || again.error().code != ErrorCode::kAccessDenied || is_retry) return again;
+    // The name may have passed to another owner meanwhile, which only the catalogue can tell.
+    return create_with(context, request, settings, /*is_retry=*/true);
   }
   if (status.is(Code::kFailedPrecondition)) {
     return Error(ErrorCode::kBucketAlreadyExists).with("BucketName", name);
@@ -146,7 +148,12 @@ Outcome<Response> create_bucket(Context& context, const Request& request) {
     auto& keys = caller.access.in.context;
     keys = with_value(keys, auth::PolicyKey::kLocationConstraint, wanted.location);
   }
-  return create_with(context.as(caller), request, wanted.tags);
+  // No later step may configure a bucket that another user has created under the same name.
+  if (!caller.access.in.expected_owner) caller.access.in.expected_owner = caller.access.who.user;
+  const Context creator = context.as(caller);
+  DRUMLIN_S3_ASSIGN(const auto settings,
+                    first_settings(creator, request.head.headers, wanted.tags));
+  return create_with(creator, request, settings);
 }
 
 Outcome<Response> head_bucket(Context& context, const Request& request) {
