@@ -132,8 +132,11 @@ Result<Done> LargeRequests::on(store::StoreChunk& request, const Call& call) {
 Result<Done> LargeRequests::on(store::FinishBody& request, const Call& call) {
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
   const uint32_t shard = request.draft.shard;
-  DRUMLIN_TRY(
-      chunks_.finish(draft->replication, shards_.leader(shard), shard, draft->body, call.deadline));
+  const Status finished =
+      chunks_.finish(draft->replication, shards_.leader(shard), shard, draft->body, call.deadline);
+  // The shard may have left the nodes that took the chunks. Callers would report a missing bucket.
+  if (finished.is(Code::kNotFound)) return Status(Code::kUnavailable, finished.message());
+  DRUMLIN_TRY(finished);
   return Done{};
 }
 

@@ -32,9 +32,12 @@ struct Calls {
 }  // namespace
 
 Error large_body_error(const Status& status) {
-  if (status.is(Code::kNotFound)) return from_store(Status(Code::kUnavailable));
+  if (status.is(Code::kNotFound)) return from_store(Status(Code::kUnavailable, status.message()));
   if (status.is(Code::kCorrupt) && !status.is(Reason::kTooFewFragments)) {
-    return {ErrorCode::kInternalError, "The object is damaged, and there is no other copy of it."};
+    Error error(ErrorCode::kInternalError,
+                "The object is damaged, and there is no other copy of it.");
+    error.why = status.message();
+    return error;
   }
   return from_store(status);
 }
