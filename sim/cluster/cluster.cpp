@@ -311,6 +311,8 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
     if (ended.ok()) world_.counters().effective("stop");
     return;
   }
+  observe::Log(runtime.clock(), slot.config.id, observe::Level::kInfo, log_)
+      .error("node", "exits", {{"why", ended.to_string()}});
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
   verdict_.crash(fmt::format("node {} stopped: {}", slot.machine.id().value(), ended.to_string()));
 }

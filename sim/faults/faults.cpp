@@ -65,7 +65,7 @@ void FaultDriver::exited(uint32_t node, Exit how) {
   if (how == Exit::kPowerOff) power_lost(node);
   if (how != Exit::kHalted && how != Exit::kReturned) return;
   const auto pause = std::chrono::milliseconds(supervisor_.log_uniform(100, 3000));
-  if (++refused_[node] > 100) return;
+  if (cluster_.is_damaged(node) && ++refused_[node] > 100) return;
   world_.at(world_.now() + pause, [this, node] {
     if (!Cluster::holds(outside_, node) && cluster_.machine(node).powered()) cluster_.boot(node);
   });

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "node/parts.h"
 #include "shard/coding/rows.h"
@@ -38,18 +39,26 @@ void HostChecker::look() {
     for (const auto& [id, group] : node->parts().replicas->groups()) {
       const raft::Raft& core = group->core();
       Seen& seen = seen_[id.value()];
+      const auto& records = node->parts().registry->get().shards;
+      if (id.value() < records.size() && !records[id.value()].moving &&
+          records[id.value()].voters == seen.voters)
+        seen.before_move.clear();
       if (core.role() != raft::Role::kLeader || !core.committed_members() ||
           core.commit().value() <= seen.commit) {
         continue;
       }
       pair_.verdict().evaluated("hosts");
       const size_t sharing = sharing_hosts(pair_.options().hosts, core.members().voters);
-      if (sharing > seen.sharing) {
+      // The planner may cancel a move without knowing that the voters have changed already.
+      if (sharing > seen.sharing && core.members().voters != seen.before_move) {
         pair_.verdict().safety(
             "hosts", fmt::format("shard {} has got a further voter on one host: {}", id.value(),
                                  to_string(core.members())));
       }
-      seen = {core.commit().value(), sharing};
+      seen.commit = core.commit().value();
+      seen.sharing = sharing;
+      if (core.members().voters != seen.voters)
+        seen.before_move = std::exchange(seen.voters, core.members().voters);
     }
   }
 }

@@ -16,7 +16,8 @@ class HostChecker {
 
   // The nodes that were started so far, by host.
   std::map<char, std::vector<uint32_t>> hosts() const;
-  // Call it often: no change of voters may put more of them on a shared host.
+  // Call it often: no change of voters may put more of them on a shared host, unless it
+  // undoes a move that the registry does not know as finished.
   void look();
   // Why the cluster is not as it should be at rest. Empty: it is.
   std::string unsettled();
@@ -25,6 +26,8 @@ class HostChecker {
   struct Seen {
     uint64_t commit = 0;
     size_t sharing = SIZE_MAX;
+    raft::Nodes voters;
+    raft::Nodes before_move;  // the former voters, until a registry has the move as finished
   };
   char host_of(uint64_t node) const { return pair_.options().hosts.at(node - 1); }
   std::string unsettled(node::Node& node) const;
