@@ -53,6 +53,22 @@ bool RaftChecker::needs_more(const std::function<bool(NodeId)>& in_set) const {
   });
 }
 
+bool RaftChecker::needs_damaged_voter(const std::function<bool(NodeId)>& can_vote) const {
+  for (const auto& entry : groups_) {
+    const auto remembers = [&](NodeId voter) {
+      const auto replica = entry.second.replicas.find(voter);
+      return can_vote(voter) &&
+             (replica == entry.second.replicas.end() || !replica->second.forgetful);
+    };
+    for (const raft::Nodes& half : deciding(entry.first)) {
+      const auto able = static_cast<size_t>(std::ranges::count_if(half, can_vote));
+      const auto sound = static_cast<size_t>(std::ranges::count_if(half, remembers));
+      if (able < half.size() && sound < able && sound < raft::majority_of(half.size())) return true;
+    }
+  }
+  return false;
+}
+
 bool RaftChecker::doubts(NodeId node, GroupId group) const {
   const auto it = groups_.find(group);
   if (it == groups_.end()) return false;

@@ -72,6 +72,9 @@ class RaftChecker {
   // Whether a node of the set may need a vote from outside, because some group has a suspect
   // replica.
   bool needs_more(const std::function<bool(NodeId)>& in_set) const;
+  // Whether suspect replicas leave a group without a sound majority, so that an election needs all
+  // voters, and one of them cannot vote.
+  bool needs_damaged_voter(const std::function<bool(NodeId)>& can_vote) const;
   // Whether the replica knows that it has lost entries, or may have.
   bool doubts(NodeId node, GroupId group) const;
   // Whether one replica of a group has certainly lost entries, and another may have, so that both

@@ -343,14 +343,14 @@ class OneRun {
     faults_.bring_back();
   }
 
-  // Two replicas that may both have lost entries recover only if there is a leader. One such replica
-  // needs the votes of all others, and a node with a damaged log may refuse to start.
+  // Two replicas that may both have lost entries recover only if there is a leader. An election may
+  // also need all voters, and a node with a damaged log may refuse to start.
   void look_for_witnesses() {
     const auto can_vote = [this](NodeId id) {
       const auto node = static_cast<uint32_t>(id.value());
       return !cluster_.is_damaged(node) || cluster_.takes_part(node);
     };
-    if (!cluster_.raft().witnesses_lost() && !cluster_.raft().needs_more(can_vote)) {
+    if (!cluster_.raft().witnesses_lost() && !cluster_.raft().needs_damaged_voter(can_vote)) {
       witnesses_lost_since_ = kNever;
     } else if (witnesses_lost_since_ == kNever) {
       witnesses_lost_since_ = world_->now();

@@ -134,12 +134,17 @@ void Raft::continue_change() {
   if (members().joint()) {
     if (log_.term_at(commit_) == term_) append_membership(members().leaving());
   } else if (!members().votes(config_.self) && transferee_ == NodeId()) {
-    // A majority of damaged voters can commit, but none of them could succeed this leader.
-    const auto is_successor = [this](NodeId voter) {
-      return progress_.at(voter).sound && progress_.at(voter).match >= commit_;
+    // Damaged voters can commit, but may be unable to elect a successor until they are healed.
+    const auto can_elect = [this](NodeId voter) {
+      return progress_.at(voter).mark == 0 && progress_.at(voter).match >= commit_;
     };
-    if (log_.term_at(commit_) == term_ && std::ranges::any_of(members().voters, is_successor))
+    const auto can_succeed = [&](NodeId voter) {
+      return can_elect(voter) && progress_.at(voter).sound;
+    };
+    if (log_.term_at(commit_) == term_ && members().has_quorum(can_elect) &&
+        std::ranges::any_of(members().voters, can_succeed)) {
       resign();
+    }
   }
 }
 

@@ -119,11 +119,16 @@ void MembershipChecker::settled(NodeId id) const {
   const bool demoted = !now.members.votes(id) && now.index <= raft.commit() &&
                        raft.log().matches(raft.commit(), raft.term());
   if (!demoted || raft.role() != Role::kLeader || raft.transferee() != NodeId()) return;
+  Nodes electors;
+  bool has_successor = false;
   for (const NodeId voter : now.members.voters) {
     const Progress& progress = raft.progress().at(voter);
-    require(!progress.sound || progress.match < raft.commit(), id,
-            " stays leader after its demotion");
+    if (progress.mark != 0 || progress.match < raft.commit()) continue;
+    electors.insert(voter);
+    has_successor = has_successor || progress.sound;
   }
+  require(!has_successor || !is_majority(now.members.voters, electors), id,
+          " stays leader after its demotion");
 }
 
 }  // namespace drumlin::raft::sim
