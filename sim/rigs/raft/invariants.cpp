@@ -31,9 +31,12 @@ void Invariants::stepped(NodeId id, const Message& m) {
   members_.stepped(id, m);
   if (m.type != MessageType::kHeartbeatReply && m.type != MessageType::kAppendReply) return;
   const Raft& raft = *cluster_.node(id).raft;
-  if (raft.role() != Role::kLeader || raft.term() != m.term) return;
-  seen_[id].incomplete.erase(m.from);
-  if (m.mark != 0 || m.needs_snapshot) seen_[id].incomplete.insert(m.from);
+  if (raft.term() != m.term) return;
+  if (raft.role() == Role::kLeader) {
+    seen_[id].incomplete.erase(m.from);
+    if (m.mark != 0 || m.needs_snapshot) seen_[id].incomplete.insert(m.from);
+  }
+  // The same answer can confirm a read and let the leader resign.
   if (m.type != MessageType::kHeartbeatReply) return;
   const auto sent = round_sent_.find({m.from, m.term, m.round});
   require(sent != round_sent_.end(), m.from, " answers a heartbeat that was never sent");
