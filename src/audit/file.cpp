@@ -78,17 +78,18 @@ Result<uint64_t> File::recover() {
   DRUMLIN_ASSIGN(auto file, std::move(found));
   DRUMLIN_ASSIGN(const uint64_t size, file->size());
   DRUMLIN_ASSIGN(const std::string start, read_range(*file, 0, kLineStart.size()));
-  if (!kLineStart.starts_with(start) && start.find_first_not_of('\0') != std::string::npos)
-    return Status(Code::kInvalidArgument, "the file exists, and is no audit log: choose another");
   DRUMLIN_ASSIGN(const uint64_t end, end_of_lines(*file, size));
-  if (end > 0) {
-    const uint64_t from = end - std::min<uint64_t>(end, kLineEndBytes);
-    DRUMLIN_ASSIGN(const std::string tail, read_range(*file, from, end - 1 - from));
-    // If the record is ahead, lines were removed. Continuing from it leaves the gap visible.
-    const auto last = position_in(tail);
-    if (last && last->sequence > extent_.last.sequence) extent_.last = *last;
-    if (extent_.first == 0) extent_.first = extent_.last.sequence;
-  }
+  const uint64_t from = end - std::min<uint64_t>(end, kLineEndBytes);
+  DRUMLIN_ASSIGN(const std::string tail, read_range(*file, from, end == 0 ? 0 : end - 1 - from));
+  const auto last = position_in(tail);
+  // A power cut can leave any bytes in a new file whose first line was not synced. They stay.
+  const bool is_new = extent_.first != 0 && !extent_.has_lines();
+  const bool is_blank = start.find_first_not_of('\0') == std::string::npos;
+  if (!kLineStart.starts_with(start) && !is_blank && !is_new && !last)
+    return Status(Code::kInvalidArgument, "the file exists, and is no audit log: choose another");
+  // If the record is ahead, lines were removed. Continuing from it leaves the gap visible.
+  if (last && last->sequence > extent_.last.sequence) extent_.last = *last;
+  if (end > 0 && extent_.first == 0) extent_.first = extent_.last.sequence;
   DRUMLIN_ASSIGN(const bool torn, begins_like_a_line(*file, end));
   // Other bytes stay as evidence, on a line of their own.
   if (end < size) DRUMLIN_TRY(torn ? file->truncate(end) : file->write_at(size, "\n"));
