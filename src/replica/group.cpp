@@ -44,6 +44,7 @@ Group::Group(Services& services, Loop& loop, GroupId id, std::unique_ptr<raft::R
       core_(std::move(core)),
       applier_(std::move(applier)),
       recovered_(core_->last_index()),
+      reported_commit_(core_->commit()),
       log_(services, loop, id, *core_),
       snapshots_(services, loop, id, *core_, *applier_,
                  [this](LogIndex index, Term term) { snapshot_installed(index, term); }),
@@ -345,6 +346,7 @@ void Group::take_output(std::vector<raft::Message>& out) {
       services_.watch->committed(id_, core_->commit(), core_->log().term_at(core_->commit()),
                                  leads ? core_->term() : Term());
     }
+    reported_commit_ = core_->commit();
     finish_reads(output);
     if (output.healed != 0) life_.heal(output.healed);
   }
@@ -408,10 +410,10 @@ void Group::role_changed() {
 }
 
 // Only entries that are durable in our own log. Otherwise a crash could leave the kv ahead of the
-// log.
+// log. Between two turns, the core may have committed more than it has reported.
 LogIndex Group::may_apply() const {
   if (core_->state_lost()) return applied();
-  return std::min(core_->commit(), core_->durable());
+  return std::min({core_->commit(), reported_commit_, core_->durable()});
 }
 
 // The kv cannot return rows that the next entry needs, and no other node has them: this shard stops

@@ -142,6 +142,7 @@ class Group {
   std::unique_ptr<raft::Raft> core_;
   std::unique_ptr<Applier> applier_;
   const LogIndex recovered_;  // the last entry on disk at the start
+  LogIndex reported_commit_;  // as of the core's last output
   GroupLog log_;
   Snapshots snapshots_;
   Waiters waiters_;
