@@ -27,11 +27,8 @@ struct Traffic {
   void fields(auto& a) { a.rest(samples); }
 };
 struct GetTraffic {
-  static constexpr rpc::Kind kKind{.number = 24,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 24, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = Traffic;
 };
 

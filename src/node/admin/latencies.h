@@ -31,11 +31,8 @@ struct Latencies {
   void fields(auto& a) { a(by_step); }
 };
 struct GetLatencies {
-  static constexpr rpc::Kind kKind{.number = 68,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 68, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = Latencies;
 };
 

@@ -12,11 +12,8 @@ namespace drumlin::node {
 
 // The answer is JSON.
 struct DescribeNode {
-  static constexpr rpc::Kind kKind{.number = 66,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 66, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = std::string;
 };
 

@@ -24,11 +24,8 @@ struct ClusterEvents {
   void fields(auto& a) { a(events); }
 };
 struct ListEvents {
-  static constexpr rpc::Kind kKind{.number = 67,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 67, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = ClusterEvents;
 };
 

@@ -13,11 +13,8 @@ namespace drumlin::node {
 
 // The answer is JSON. kNotFound: the node has no such replica.
 struct ReadShardLog {
-  static constexpr rpc::Kind kKind{.number = 23,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 23, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = std::string;
   uint32_t shard = 0;
   uint32_t limit = 0;

@@ -22,7 +22,7 @@ struct SlowRequestList {
 };
 struct ListSlowRequests {
   static constexpr rpc::Kind kKind{
-      .number = 90, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+      .number = 90, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = true};
   using Answer = SlowRequestList;
 };
 
