@@ -410,10 +410,10 @@ void Group::role_changed() {
 }
 
 // Only entries that are durable in our own log. Otherwise a crash could leave the kv ahead of the
-// log. Between two turns, the core may have committed more than it has reported.
+// log.
 LogIndex Group::may_apply() const {
   if (core_->state_lost()) return applied();
-  return std::min({core_->commit(), reported_commit_, core_->durable()});
+  return std::min(core_->commit(), core_->durable());
 }
 
 // The kv cannot return rows that the next entry needs, and no other node has them: this shard stops
@@ -431,7 +431,8 @@ void Group::apply_committed() {
   size_t bytes = 0;
   const size_t most =
       services_.runtime.buggify("replica.short_turns", kEntriesPerTurn, size_t{1}, size_t{3});
-  for (size_t n = 0; applied() < may_apply(); ++n) {
+  // Between two turns, the core may have committed more than it has reported.
+  for (size_t n = 0; applied() < std::min(may_apply(), reported_commit_); ++n) {
     if (applying_slowly_) return;
     if (n >= most || bytes >= kBytesPerTurn) {
       loop_.wake(id_);
@@ -493,9 +494,10 @@ void Group::end_run(Applier::Run& run) {
 std::vector<raft::Entry> Group::next_entries() {
   const LogIndex next = applied() + 1;
   // A snapshot may have been installed since this fiber was spawned.
-  if (next > may_apply()) return {};
+  const LogIndex last = std::min(may_apply(), reported_commit_);
+  if (next > last) return {};
   if (const auto entry = core_->log().cached(next)) return {*entry};
-  auto found = log_.read(next, may_apply(), kBytesPerTurn);
+  auto found = log_.read(next, last, kBytesPerTurn);
   if (found.ok()) return std::move(*found);
   if (applied() < next && !core_->state_lost()) {
     services_.runtime.halt("the log cannot be read back: " + found.status().to_string());
