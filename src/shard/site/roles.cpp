@@ -135,14 +135,15 @@ Result<Reply> apply(Context& c, const SetSite& set) {
   if (set.revision < site.revision) return refused(Detail::kNone);
   if (set.revision == site.revision) return reply_of(Code::kOk, Detail::kNone, c.index());
   const bool takes_over = site.role == SiteRole::kStandby && set.role != SiteRole::kStandby;
-  // The other site takes the same floor. A promotion before its first cut must get above that.
+  // The other site adds a margin now. A promotion before its first cut must get above that.
   const bool hands_over =
       site.role == SiteRole::kFrozen && set.role == SiteRole::kStandby && set.start;
   if (takes_over || hands_over) {
     // The table of users may be ahead of its shard after a restore.
     DRUMLIN_ASSIGN(const UsersMeta users, read_users_meta(c));
     const uint64_t newest = takes_over ? site.copy.progress.horizon.version() : c.version();
-    site.floor = std::max({newest, users.version, site.floor}) + kVersionMargin;
+    const uint64_t margin = takes_over ? kVersionMargin : 2 * kVersionMargin;
+    site.floor = std::max(site.floor, std::max(newest, users.version) + margin);
   }
   if (keeps_feed(set.role) && !keeps_feed(site.role)) {
     site.feed.since = site.feed.newest = c.index();
