@@ -82,8 +82,8 @@ Result<uint64_t> File::recover() {
   const uint64_t from = end - std::min<uint64_t>(end, kLineEndBytes);
   DRUMLIN_ASSIGN(const std::string tail, read_range(*file, from, end == 0 ? 0 : end - 1 - from));
   const auto last = position_in(tail);
-  // A power cut can leave any bytes in a new file whose first line was not synced. They stay.
-  const bool is_new = extent_.first != 0 && !extent_.has_lines();
+  // A power cut can leave any bytes in the place of the node's very first line. They stay.
+  const bool is_new = extent_.first == 1 && !extent_.has_lines();
   const bool is_blank = start.find_first_not_of('\0') == std::string::npos;
   if (!kLineStart.starts_with(start) && !is_blank && !is_new && !last)
     return Status(Code::kInvalidArgument, "the file exists, and is no audit log: choose another");
