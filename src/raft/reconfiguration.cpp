@@ -141,9 +141,8 @@ void Raft::continue_change() {
     const auto can_succeed = [&](NodeId voter) {
       return can_elect(voter) && progress_.at(voter).sound;
     };
-    const bool is_replaceable =
-        members().has_quorum(can_elect) && std::ranges::any_of(members().voters, can_succeed);
-    if (log_.term_at(commit_) == term_ && (is_replaceable || resigning_)) resign();
+    if (log_.term_at(commit_) != term_ || !members().has_quorum(can_elect)) return;
+    if (resigning_ || std::ranges::any_of(members().voters, can_succeed)) resign();
   }
 }
 
