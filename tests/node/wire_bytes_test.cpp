@@ -106,7 +106,7 @@ TEST(WireBytes, NumbersAndTraits) {
                  membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
                  membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies,
                  ListSlowRequests, router::GetPeers>()),
-      "12 13 14 15 16 17 19 21p 22p 23 24 52 53 54 56p 66 67 68 90 91 ");
+      "12 13 14 15 16 17 19 21p 22p 23r 24r 52 53 54 56p 66r 67r 68r 90r 91 ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {
