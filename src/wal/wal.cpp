@@ -500,22 +500,31 @@ LogIndex Wal::last_index(GroupId group) const {
 Result<std::vector<Record>> Wal::read(GroupId group, LogIndex first, LogIndex last,
                                       size_t max_bytes) {
   const std::shared_ptr<State> s = state_;
-  // What is to be read is settled before the first yield: a suffix replaced meanwhile does not mix
-  // in.
-  const std::vector<State::Piece> pieces = s->plan(group, first, last, max_bytes);
-  if (pieces.empty()) {
-    return Status(Code::kNotFound,
-                  "the log of group " + group.to_string() + " has no entry " + first.to_string());
-  }
-  std::vector<Record> records;
-  for (const State::Piece& piece : pieces) {
-    if (piece.queued) {
-      records.push_back(*piece.queued);
-    } else {
-      DRUMLIN_TRY(s->read_piece(group, piece, records));
+  for (;;) {
+    // What is to be read is settled before the first yield: a suffix replaced meanwhile does not
+    // mix in.
+    const std::vector<State::Piece> pieces = s->plan(group, first, last, max_bytes);
+    if (pieces.empty()) {
+      return Status(Code::kNotFound,
+                    "the log of group " + group.to_string() + " has no entry " + first.to_string());
     }
+    std::vector<Record> records;
+    const auto read_all = [&]() -> Result<bool> {
+      for (const State::Piece& piece : pieces) {
+        if (piece.queued) {
+          records.push_back(*piece.queued);
+          continue;
+        }
+        const Status done = s->read_piece(group, piece, records);
+        // The file may have been deleted because its records were appended again.
+        if (done.is(Code::kNotFound) && !s->index.batch(piece.batch)) return false;
+        DRUMLIN_TRY(done);
+      }
+      return true;
+    };
+    DRUMLIN_ASSIGN(const bool complete, read_all());
+    if (complete) return records;
   }
-  return records;
 }
 
 std::vector<Wal::State::Piece> Wal::State::plan(GroupId group, LogIndex first, LogIndex last_wanted,
