@@ -299,7 +299,15 @@ class Examination {
     expect_field(coding, "coded_bytes", coded.bytes);
     expect_field(coding, "degraded_bodies", coded.degraded);
     expect_field(coding, "unreadable_bodies", coded.unreadable);
-    expect_field(coding, "uncounted_shards", 0);
+    // An absent node can keep a shard below the feature level of coding.
+    size_t below_level = 0;
+    for (uint32_t shard = 0; shard < truth_.shards().size(); ++shard) {
+      const auto leader = static_cast<uint32_t>(truth_.shards()[shard].leader.value());
+      if (leader == 0 || !cluster_.takes_part(leader)) continue;
+      replica::Group* const group = cluster_.node(leader)->parts().replicas->group(shard);
+      if (group != nullptr && group->applier().level() < shard::kErasureCoding) ++below_level;
+    }
+    expect_field(coding, "uncounted_shards", below_level);
   }
 
   void check_drives() {

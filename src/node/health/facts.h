@@ -30,8 +30,9 @@ struct ReplicaFacts {
   size_t copies = 0;  // complete ones, if this node leads; 0: it does not, or does not know yet
   bool below_level = false;  // the shard's feature level is below that of this release
   std::string migration = {};
-  bool set_aside = false;         // as LifeCycle::set_aside()
-  raft::Membership members = {};  // by its own log
+  bool set_aside = false;          // as LifeCycle::set_aside()
+  raft::Membership members = {};   // by its own log
+  bool may_have_fragments = true;  // its feature level allows coding
 };
 
 // A data drive.

@@ -157,7 +157,8 @@ void Monitor::add_replicas(Facts& out) const {
                                  shard.level < parts_.config.feature_level,
                                  std::move(shard.migration),
                                  group.life().set_aside(),
-                                 group.core().members()};
+                                 group.core().members(),
+                                 shard.level >= shard::kErasureCoding};
   }
 }
 

@@ -228,8 +228,10 @@ void coding_blocked(const Facts& facts, Findings& out) {
 
 void fragments_not_counted(const Facts& facts, Findings& out) {
   if (facts.registry->coding.changes == 0) return;
-  const auto led = static_cast<uint64_t>(std::ranges::count_if(
-      facts.replicas, [&](const auto& each) { return each.second.leader == facts.self; }));
+  const auto led =
+      static_cast<uint64_t>(std::ranges::count_if(facts.replicas, [&](const auto& each) {
+        return each.second.leader == facts.self && each.second.may_have_fragments;
+      }));
   if (led <= facts.coding.shards) return;
   out.push_back({fmt::format("the fragments of {} that this node leads are not counted yet",
                              counted(led - facts.coding.shards, "shard", "shards")),
