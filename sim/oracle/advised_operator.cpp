@@ -273,6 +273,7 @@ bool AdvisedOperator::continue_addition(ApiClient& client, const Addition& addit
   Answer answer = run(client, node, {"drive add", {}, {addition.path}});
   for (const AdminCommand& advised : commands_in(answer.status == 409 ? answer.body : "")) {
     if (!advised.flags.contains("--adopt") || !advised.request()) continue;
+    claims_.look();
     answer = run(client, node, advised);
     if (answer.status == 200) world_.chaos().reached("sim.drive_adopted");
   }

@@ -40,6 +40,8 @@ class ClaimChecker {
   // Looks for defects twice a second until stop().
   ClaimChecker(World& world, Cluster& cluster, Oracle& oracle, const QuietTime& quiet);
   void stop() { stopped_ = true; }
+  // Call it before files return, so that a copy which had no source until then is known as such.
+  void look() { defects_.look(); }
 
   Question question() const { return {world_.now(), quiet_.now()}; }
   Verification verification(uint32_t node, bool deep);

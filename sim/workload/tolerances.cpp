@@ -41,6 +41,8 @@ void check_served(Cluster& cluster, Instant asked, int status, std::string_view 
                   std::string_view body) {
   // The client may have chosen an absent node.
   if (status == 0 || asked < cluster.calm_since()) return;
+  // Its 503 is an answer, and the right one while a shard changes leaders. The checkup asks again.
+  if (request == "GET /health/caught-up") return;
   cluster.verdict().evaluated("refusal");
   // 501 is for features that an old node lacks (docs/COMPATIBILITY.md).
   if (status < 500 || (status == 501 && !cluster.serves_all_features())) return;

@@ -137,7 +137,8 @@ void AddressFaults::replace_contact(uint32_t removed) {
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
     node::Node* const running = cluster_.node(node);
     if (running == nullptr || !is_member(node) || cluster_.config(node).join != address) continue;
-    if (running->parts().registry->get().was_removed(NodeId(removed))) continue;
+    const auto& registry = running->parts().registry;  // null while the node starts
+    if (registry != nullptr && registry->get().was_removed(NodeId(removed))) continue;
     cluster_.machine(node).kill();
     world_.at(world_.now() + 1ms, [this, node] { cluster_.boot(node); });
   }
