@@ -306,6 +306,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   };
   Current current(*this, slot, node);
   const Status ended = node.run(current.stop);
+  slot.found_corruption = ended.is(Code::kCorrupt);
   if (current.stop.cancelled() && (ended.ok() || ended.is(Code::kCancelled))) {
     slot.in_order = ended.ok();
     if (ended.ok()) world_.counters().effective("stop");

@@ -111,6 +111,10 @@ class Cluster {
 
   bool is_damaged(uint32_t node) const { return slots_.at(node - 1)->damaged; }
 
+  // It has exited because of that damage, and has not taken part since.
+  bool refuses_to_start(uint32_t node) const {
+    return is_damaged(node) && slots_.at(node - 1)->found_corruption && !takes_part(node);
+  }
   // A fault has damaged this body file of the node, or taken it away for some time.
   void lose_file(uint32_t node, const std::string& path) {
     slots_.at(node - 1)->lost_files.insert(path);
@@ -246,6 +250,7 @@ class Cluster {
     bool told_to_stop = false;     // the same
     bool in_order = false;         // the last run ended with an orderly stop
     bool damaged = false;
+    bool found_corruption = false;  // that has ended its last run
     std::set<std::string> lost_files;
     bool held_down = false;
     bool may_start = true;  // it does not wait for its join, and has not left for good

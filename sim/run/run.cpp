@@ -347,8 +347,7 @@ class OneRun {
   // also need all voters, and a node with a damaged log may refuse to start.
   void look_for_witnesses() {
     const auto can_vote = [this](NodeId id) {
-      const auto node = static_cast<uint32_t>(id.value());
-      return !cluster_.is_damaged(node) || cluster_.takes_part(node);
+      return !cluster_.refuses_to_start(static_cast<uint32_t>(id.value()));
     };
     if (!cluster_.raft().witnesses_lost() && !cluster_.raft().needs_damaged_voter(can_vote)) {
       witnesses_lost_since_ = kNever;
