@@ -156,7 +156,9 @@ class Commands(WithDrives):
         node.kill()
         self.start_again(node)
         self.assertIn("The drive is empty", admin(node, "drive", "remove", first).stdout)
-        self.assertEqual((os.listdir(first), len(body_files(second))), ([], len(SIZES)))
+        self.assertEqual(len(body_files(second)), len(SIZES))
+        # The node stops listing the drive just before it deletes the label and the empty directories.
+        wait_until("the directory is empty", lambda: not os.listdir(first))
         self.read_all()
         admin(node, "drive", "remove", listed[2]["id"])
         audit = pathlib.Path(node.data, "audit.log")
