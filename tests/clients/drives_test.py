@@ -157,7 +157,7 @@ class Commands(WithDrives):
         self.start_again(node)
         self.assertIn("The drive is empty", admin(node, "drive", "remove", first).stdout)
         self.assertEqual(len(body_files(second)), len(SIZES))
-        # The node stops listing the drive just before it deletes the label and the empty directories.
+        # The node stops listing the drive just before it deletes its label and directories.
         wait_until("the directory is empty", lambda: not os.listdir(first))
         self.read_all()
         admin(node, "drive", "remove", listed[2]["id"])
