@@ -23,6 +23,17 @@ constexpr uint32_t kMaxJoinMessageBytes = 1 << 20;
 // Begins the message of a member that exchanges addresses. A request to join has its feature level
 // there, so older releases refuse this one.
 constexpr std::string_view kAddressesMark("\0\0\0\0", 4);
+// In place of a token's id, which is odd: both sides use the newest secret that they have. It allows
+// only the exchange of addresses.
+constexpr uint64_t kNewestSecret = 2;
+
+bool is_token(uint64_t id) {
+  return id != 0 && id != kNewestSecret;
+}
+
+std::string secret_for(const Config& config, uint64_t token) {
+  return token == kNewestSecret ? config.cluster_secrets().back() : config.cluster_secret;
+}
 
 std::string join_key(const Config& config, uint64_t token) {
   std::string input;
@@ -30,8 +41,8 @@ std::string join_key(const Config& config, uint64_t token) {
   out.bytes("join");
   out.u64(token);
   // The root key stands in for the secret in a cluster that has none.
-  if (token != 0) out.bytes(config.secret_key);
-  return hex(hmac_sha256(config.cluster_secret, input)).substr(0, kKeyDigits);
+  if (is_token(token)) out.bytes(config.secret_key);
+  return hex(hmac_sha256(secret_for(config, token), input)).substr(0, kKeyDigits);
 }
 
 struct JoinCredential {
@@ -52,7 +63,7 @@ Result<JoinCredential> credential_of(const Config& config) {
     std::from_chars(text.data(), text.data() + kIdDigits, out.token, 16);
     out.key = text.substr(kIdDigits);
   }
-  if (out.token != 0) return out;
+  if (is_token(out.token)) return out;
   return Status(Code::kInvalidArgument,
                 "--join needs --token with the last word that `drumlin admin token` prints (48 "
                 "hexadecimal digits), or the setting cluster.secret");
@@ -150,7 +161,7 @@ Result<std::string> ask_member(const LocalNode& self, const rpc::Encrypt& encryp
   const Status sent = send_join_message(*stream, request);
   if (sent.is(Code::kRefused)) {
     return Status(Code::kRefused,
-                  credential.token == 0
+                  !is_token(credential.token)
                       ? "cluster.secret is not that of this cluster"
                       : "the token is not of this cluster, or is older than its secrets: get one "
                         "with `drumlin admin token`");
@@ -220,7 +231,7 @@ Status check_settings(const JoinHost& parts, const JoinRequest& request) {
         std::tuple("node.region", request.region, config.region)}) {
     if (theirs.empty() || theirs == ours) continue;
     return cannot_join(fmt::format(
-        "{} differs from the cluster's: remove the setting, as the join provides it", name));
+        "{} differs from the cluster's: copy it from a member, or remove the setting", name));
   }
   return {};
 }
@@ -330,10 +341,15 @@ Result<Config> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
 Result<Addresses> exchange_addresses(const LocalNode& self, const rpc::Encrypt& encrypt,
                                      const Addresses& addresses, Instant deadline) {
   DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(self.config.join));
-  DRUMLIN_ASSIGN(const std::string answer,
-                 ask_member(self, encrypt, member, {0, join_key(self.config, 0)},
-                            std::string(kAddressesMark) + encode_plain(addresses), deadline));
-  return decode_plain<Addresses>(answer, "addresses");
+  const auto ask = [&](uint64_t token) {
+    return ask_member(self, encrypt, member, {token, join_key(self.config, token)},
+                      std::string(kAddressesMark) + encode_plain(addresses), deadline);
+  };
+  Result<std::string> answer = ask(0);
+  // During a change of the secret, one of the two nodes may have only the new one.
+  if (answer.is(Code::kRefused)) answer = ask(kNewestSecret);
+  DRUMLIN_TRY(answer.status());
+  return decode_plain<Addresses>(*answer, "addresses");
 }
 
 Result<bool> looks_for_cluster(Runtime& runtime, const Config& config) {
@@ -359,7 +375,7 @@ void serve_join(const JoinHost& parts, std::unique_ptr<Stream>& stream, uint64_t
                 Instant deadline) {
   std::string key = join_key(parts.config, token);
   // Without a secret anybody could compute that key.
-  if (token == 0 && parts.config.cluster_secret.empty()) parts.runtime.secure_random(key);
+  if (!is_token(token) && secret_for(parts.config, token).empty()) parts.runtime.secure_random(key);
   stream = parts.encrypt(parts.runtime, std::move(stream), std::move(key), /*accepting=*/true);
   set_deadlines(*stream, deadline);
   const auto message = receive_join_message(*stream);
@@ -370,8 +386,9 @@ void serve_join(const JoinHost& parts, std::unique_ptr<Stream>& stream, uint64_t
     send_join_message(*stream, code + (result.ok() ? *result : status.message())).ignore();
   };
   // Only the cluster's secret proves a member; a token does not.
-  if (token == 0 && message.ok() && message->starts_with(kAddressesMark))
+  if (!is_token(token) && message.ok() && message->starts_with(kAddressesMark))
     return reply(answer_addresses(parts.address_book, message->substr(kAddressesMark.size())));
+  if (token == kNewestSecret) return;
   auto request =
       message.ok() ? decode_plain<JoinRequest>(*message, "request to join") : message.status();
   Result<std::string> granted = request.status().ok() ? Status(Code::kCancelled) : request.status();

@@ -525,6 +525,17 @@ class NewAddresses(Grown):
         self.move(self.nodes, self.nodes[1])
         self.done()
 
+    def test_nodes_find_each_other_during_a_change_of_the_secret(self) -> None:
+        self.grow_and_fill(3)
+        secret = "the-new-secret-of-the-cluster"
+        for node in self.nodes:
+            node.settings["cluster.new_secret"] = secret
+        self.move([], self.nodes[0])
+        self.nodes[0].settings["cluster.secret"] = self.nodes[0].settings.pop("cluster.new_secret")
+        self.move(self.nodes, self.nodes[0])  # the dialed node lacks the old secret
+        self.move(self.nodes, self.nodes[1])  # a dialing node lacks it
+        self.done()
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
