@@ -69,12 +69,14 @@ class ShardClient::Search {
     // attempt there can take the request's whole time.
     const bool is_first = failures_ == 0 && last_hint_ == NodeId();
     const bool knows_better = is_first && local != known && is_within_reach(local);
-    if (known != NodeId() && !knows_better) return known;
+    if (known != NodeId() && !knows_better && !(is_first && is_cut_off(known))) return known;
     if (local != NodeId() && tried_local_hint_ != local) {
       tried_local_hint_ = local;
       return local;
     }
     const std::vector<NodeId> replicas = client_.holders_of(shard_);
+    while (turn_ < replicas.size() && is_cut_off(replicas[turn_]))
+      ++turn_;
     return replicas[turn_++ % replicas.size()];
   }
 
@@ -105,6 +107,10 @@ class ShardClient::Search {
 
  private:
   bool is_within_reach(NodeId node) const { return client_.nodes_.connected(node); }
+  // Its pings have failed, but a request would still be sent, and wait for its timeout.
+  bool is_cut_off(NodeId node) const {
+    return !is_within_reach(node) && client_.nodes_.connected(node, rpc::Lane::kBulk);
+  }
 
   ShardClient& client_;
   uint32_t shard_;
