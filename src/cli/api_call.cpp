@@ -34,13 +34,14 @@ Status no_answer(const Status& why, const Endpoint& api, const Settings& setting
   if (why.is(Reason::kTlsHandshake)) {
     next =
         ". TLS is used because of --ca or tls.certificate: the node must speak it, with a "
-        "certificate that these vouch for";
+        "certificate that these vouch for. After a timeout, see in its log whether it is still "
+        "starting or joining";
   } else if (!over_tls && why.is(Reason::kClosedByServer)) {
     next = ". If the node speaks TLS there, use its own --config, or --ca FILE";
   } else if (why.is(Code::kUnavailable)) {
     next = ". Is the node running? It is asked at node.listen and ports.api";
-  } else if (why.is(Code::kTimeout)) {
-    next = ". The node did not answer in time: /health/ready says what it waits for";
+  } else if (why.is(Code::kOutcomeUnknown)) {
+    next = ". The node did not answer: see its log, and /health/ready";
   }
   return {why.code(), fmt::format("{}: {}{}", api.to_string(), why.message(), next)};
 }

@@ -39,6 +39,8 @@ Status file_error(std::string_view what, std::string_view path, int error) {
   message += path.empty() ? "the data directory" : path;
   message += ": ";
   message += error_text(error);
+  if (error == EACCES) message += " (check the owner and mode of the file and its directory)";
+  if (error == EROFS) message += " (check the mount, and ReadWritePaths= of a systemd service)";
   return {file_code(error), std::move(message)};
 }
 

@@ -111,6 +111,15 @@ class Served(WorldTest):
         self.world.s3().put_object(Bucket="target", Key="beside", Body=b"x")
         self.assertLess(time.monotonic() - begin, 5)
 
+    def test_the_admin_command_refers_to_the_log_of_a_silent_node(self) -> None:
+        for plain in ((), ("--set", "tls.certificate=", "--set", "tls.key=")):
+            with socket.create_server((cluster.HOST, 0)) as silent:
+                done = subprocess.run([BINARY, "admin", "status", "--config", self.node.config, *plain,
+                                       "--set", f"ports.api={silent.getsockname()[1]}",
+                                       "--set", "limits.request_timeout_ms=1000"],
+                                      capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("did not answer: see its log" if plain else "see in its log", done.stderr)
+
     def test_the_admin_command(self):
         def status(*words):
             return subprocess.run([BINARY, "admin", "status", "--config", self.node.config, "--json", *words],

@@ -162,6 +162,16 @@ class Debian(unittest.TestCase):
         machine.wait_until("the new certificate is served", lambda: served() == second)
         self.assertEqual(service.stop(), 0)
 
+    def test_files_that_root_has_left_are_given_back(self) -> None:
+        self.dpkg("--install", "/drumlin.deb")
+        self.use_free_ports()
+        self.debian.write(f"{DATA}/LOCK", "", mode=0o600)
+        process = unit.Service(self.debian, UNIT).start()
+        self.assertEqual(process.child.wait(30), 1)
+        self.assertIn("LOCK: Permission denied (check the owner", process.text())
+        self.debian.run("chown", "-R", "drumlin:", DATA)
+        self.assertEqual(self.start().stop(), 0)
+
     def test_a_wrong_configuration_is_not_tried_again(self) -> None:
         self.dpkg("--install", "/drumlin.deb")
         with self.debian.at(CONFIG).open("a", encoding="utf-8") as config:

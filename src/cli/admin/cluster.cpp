@@ -237,8 +237,11 @@ int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
   const auto print = [](const json::value& answer) {
     Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
     if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
+    if (node::is_loopback(member.host))
+      fmt::print("This node listens on loopback: set node.listen before other machines join.\n");
     fmt::print(
-        "One node can join with this token, within {} s. Start it with its --config FILE, or with "
+        "One node can join with this token, within {} s. Give a service the two values below as "
+        "cluster.join and cluster.token. Start any other node with its --config FILE, or with "
         "--data DIR --listen ADDRESS, and:\n  drumlin server --join {} --token {}\n",
         count_in(answer, "lifetime_s"), member.to_string(), text_in(answer, "token"));
   };

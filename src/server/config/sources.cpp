@@ -159,7 +159,7 @@ Status explain_missing_keys(const Settings& settings, const RunningNode& running
       "auth.access_key and auth.secret_key must be set, with --config FILE or in the environment; "
       "or run this where "
       "`drumlin server` has made a node (there is none in " +
-      settings.data_dir + ")");
+      settings.data_dir + "). The package's file is /etc/drumlin/drumlin.toml");
 }
 
 }  // namespace
