@@ -172,6 +172,12 @@ class Debian(unittest.TestCase):
         self.debian.run("chown", "-R", "drumlin:", DATA)
         self.assertEqual(self.start().stop(), 0)
 
+    def test_the_service_cannot_write_where_systemd_deletes(self) -> None:
+        self.dpkg("--install", "/drumlin.deb")
+        for path in (UNIT, UNIT.replace(".service", "@.service")):
+            read_only = unit.Service(self.debian, path).unit["Service.ReadOnlyPaths"].split()
+            self.assertLessEqual({"/tmp", "/var/tmp"}, set(read_only))
+
     def test_a_wrong_configuration_is_not_tried_again(self) -> None:
         self.dpkg("--install", "/drumlin.deb")
         with self.debian.at(CONFIG).open("a", encoding="utf-8") as config:
