@@ -23,8 +23,8 @@ constexpr uint32_t kMaxJoinMessageBytes = 1 << 20;
 // Begins the message of a member that exchanges addresses. A request to join has its feature level
 // there, so older releases refuse this one.
 constexpr std::string_view kAddressesMark("\0\0\0\0", 4);
-// In place of a token's id, which is odd: both sides use the newest secret that they have. It allows
-// only the exchange of addresses.
+// In place of a token's id, which is odd: both sides use the newest secret that they have. It
+// allows only the exchange of addresses.
 constexpr uint64_t kNewestSecret = 2;
 
 bool is_token(uint64_t id) {
