@@ -97,6 +97,12 @@ std::vector<uint32_t> CopyStore::lacking(uint32_t shard, const shard::LargeBody&
     }
   });
   if (!status.ok()) kv_is_broken(services_, status);
+  if (!out.empty() || !has_file) return out;
+  // finish() copies these rows to the file, and would fail at a damaged one in every attempt.
+  for (const uint32_t number : lack.chunks) {
+    if (read_rows({shard, body.number, number}, 0, UINT64_MAX).is(Code::kCorrupt))
+      out.push_back(number);
+  }
   return out;
 }
 
