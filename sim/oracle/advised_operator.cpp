@@ -6,11 +6,14 @@
 #include <boost/json.hpp>
 
 #include "base/text/text.h"
+#include "wal/superblock.h"
 
 namespace drumlin::sim {
 namespace {
 
 using node::health::Condition;
+
+constexpr Duration kJoinTimeout = 40s;  // after the last fault
 
 bool mentions(std::string_view text, std::string_view phrase) {
   return text.find(phrase) != std::string_view::npos;
@@ -186,10 +189,29 @@ void AdvisedOperator::start_nodes(const Condition& condition) {
   }
 }
 
+// A node that the cluster has recorded needs shard 0 to finish its join. If it is named together
+// with lost nodes, the manual says to give it up with them: it has no data yet.
+void AdvisedOperator::give_up_joins(const AdminCommand& replace) {
+  if (world_.now() - kJoinTimeout < finishing_since_) return;
+  const auto named = replace.numbers();
+  std::vector<uint32_t> joining;
+  for (const uint32_t node : named) {
+    if (hardware_.is_lost(node)) continue;
+    const bool is_empty =
+        cluster_.machine(node).disk().cache_read(wal::SuperblockStore::kPath, 0, 1).empty();
+    if (!cluster_.config(node).joins || !is_empty) return;
+    joining.push_back(node);
+  }
+  if (joining.size() == named.size()) return;
+  for (const uint32_t node : joining)
+    hardware_.lose(node, /*with_data_drives=*/false);
+}
+
 // Of several ways to replace disks, the advice names the one for the most nodes last.
 void AdvisedOperator::give_up_nodes(ApiClient& client, uint32_t asked, std::string_view advice) {
   std::vector<AdminCommand> commands;
   for (AdminCommand& command : commands_in(advice)) {
+    if (command.name == "replace") give_up_joins(command);
     const bool applies = std::ranges::all_of(
         command.numbers(), [this](uint32_t node) { return hardware_.is_lost(node); });
     if (!applies || command.name.starts_with("drive") || !command.flags.empty() ||

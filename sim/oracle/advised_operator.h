@@ -85,6 +85,7 @@ class AdvisedOperator {
   bool has_verified_all(ApiClient& client);
   void follow(ApiClient& client, uint32_t asked, const node::health::Condition& condition);
   void start_nodes(const node::health::Condition& condition);
+  void give_up_joins(const AdminCommand& replace);
   void give_up_nodes(ApiClient& client, uint32_t asked, std::string_view advice);
   void give_up_copies(ApiClient& client, uint32_t node, const AdminCommand& recover);
   void look_after_drive(ApiClient& client, uint32_t node, const node::health::Condition& condition);
