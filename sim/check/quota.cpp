@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "shard/placement.h"
+#include "shard/recovery/own_key.h"
 #include "sim/check/history.h"
 
 namespace drumlin::sim {
@@ -28,6 +29,8 @@ void History::note_owner(LogIndex index, const shard::Command& command, const sh
       reply.code == Code::kOk && reply.bucket && reply.bucket->incarnation == index.value();
   const bool full = reply.code == Code::kTooLarge;
   if (!born && !full) return;
+  // Nodes create this bucket again if a salvage has lost its record. It is counted already.
+  if (born && create->name == shard::kOwnKeyBucket && owners_.contains(create->name)) return;
   verdict_.evaluated("quota");
   if (born != (has < buckets_per_user_)) {
     verdict_.safety("quota", fmt::format("index {} of the catalogue: {} was {} an owner of {} "
