@@ -11,6 +11,10 @@
 namespace drumlin::sim {
 namespace {
 
+bool is_firewalled(const Host& from, const Host& to, Instant now) {
+  return from.firewalled_until > now && &from != &to && !to.is_client();
+}
+
 bool is_loopback(std::string_view address) {
   return address == "127.0.0.1" || address == "::1";
 }
@@ -115,7 +119,7 @@ class Handshake final : public Event {
     Host& server = connection_.host(Connection::kServer);
     const uint16_t port = connection_.port(Connection::kServer);
     const bool local = &server == &process_.host();
-    if (process_.host().firewalled_until > world_.now() && !local && !server.is_client()) {
+    if (is_firewalled(process_.host(), server, world_.now())) {
       world_.counters().effective("firewall");
       return lost(Connection::kClient);
     }
@@ -223,6 +227,9 @@ Result<std::unique_ptr<Stream>> NetStack::connect(const Endpoint& endpoint, Inst
   Handshake handshake(process_, *connection);
   switch (handshake.run(deadline)) {
     case Handshake::Outcome::kOpen:
+      // A firewall that came up during the handshake could cut only established connections.
+      if (is_firewalled(here, *server, world.now()))
+        return {Code::kUnavailable, "connection reset: " + endpoint.to_string()};
       break;
     case Handshake::Outcome::kRefused:
       return {Code::kUnavailable, "connection refused: " + endpoint.to_string()};
