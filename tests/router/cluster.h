@@ -155,6 +155,7 @@ class Cluster {
   Code stuck_code = Code::kUnavailable;
   std::string replace_reply;  // if not empty: what proposals are answered with
   Status refuse_proposals;    // if not OK: the answer to each
+  Status refuse_chunks;
   std::map<uint32_t, Status> refuse_queries;
   bool hints = true;  // not-leaders name the leader
   NodeId false_hint;  // if set: they name this one
@@ -197,8 +198,10 @@ class Cluster {
     void on_message(NodeId, uint8_t, Buffer) override {}
     Result<Rope> on_request(NodeId, uint8_t kind, Buffer payload) override {
       // Chunks are taken, and forgotten.
-      if (kind == replica::StoreChunk::kKind.number || kind == replica::FinishBody::kKind.number)
+      if (kind == replica::StoreChunk::kKind.number || kind == replica::FinishBody::kKind.number) {
+        DRUMLIN_TRY(cluster.refuse_chunks);
         return Rope();
+      }
       return kind == replica::ProposeRequest::kKind.number
                  ? cluster.propose(identity.node, std::move(payload))
                  : cluster.query(identity.node, payload.view());

@@ -72,6 +72,16 @@ TEST_F(DraftsTest, AnUnusedDraftIsDropped) {
   });
 }
 
+// Clients retry after 503. A caller would report kNotFound as a missing bucket.
+TEST_F(DraftsTest, ADraftWhoseChunksAreLostIsUnavailable) {
+  run([&] {
+    const store::Draft draft = begin();
+    ASSERT_TRUE(router->ask(store::StoreChunk{draft, 0, Blob(std::string("x"))}, c.in(5s)).ok());
+    c.refuse_chunks = {Code::kNotFound, "no replica has all chunks of the body"};
+    EXPECT_TRUE(router->ask(store::FinishBody{draft}, c.in(5s)).is(Code::kUnavailable));
+  });
+}
+
 // A retry under the client's own id is answered as the first try was, whose body the object has.
 TEST_F(DraftsTest, TheShardDecidesAboutTheDraftOfARetry) {
   run([&] {
