@@ -161,6 +161,8 @@ class Bench:
         """The report and the CPU seconds. Variation 0 is the plan itself."""
         _, out, cpu_s = measured([program, "run", "--plan", self._build.root / plan,
                                   *(["--vary", str(variation)] if variation else [])])
+        if not out.strip():
+            raise Failure("PLAN DOES NOT RUN", f"no report; for the cause, run: drumlin-sim run --plan {plan}")
         return json.loads(out.splitlines()[-1]), cpu_s
 
     def _hunt_by_plan(self, trial: Trial, program: pathlib.Path) -> dict[str, Any] | None:
