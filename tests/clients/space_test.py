@@ -403,6 +403,8 @@ class Manual(WithGrown, WithSmallDisks):
     def test_full_data_drives(self) -> None:
         page = section("A full disk")
         self.grow(3, drives=1)
+        # With coding on, nodes that are short of space convert by themselves, so the drives would not stay full.
+        admin(self.nodes[0], "coding", "off", "--now")
         for node in self.nodes:
             leave_free(node.data, 90)
         keys = self.fill(MIB // 2)
