@@ -55,7 +55,8 @@ void Verifier::run(const std::vector<Group*>& held) {
     if (stop_.cancelled()) return;
     const Census census = check(*group);
     ++report_.shards_done;
-    const bool lost = !group->life().loss().empty();
+    // A replica that has moved away meanwhile has no state either, but has lost nothing.
+    const bool lost = group->life().held() && !group->life().loss().empty();
     report_.lost += lost ? 1 : 0;
     report_.incomplete += census.lacking.size();
     report_.orphans += census.orphans.size();
