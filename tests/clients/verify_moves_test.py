@@ -18,7 +18,9 @@ class VerifyDuringMoves(WithGrown):
 
             def verify(node: InstalledNode) -> None:
                 while not moves.done():
-                    self.assertNotIn("entries_lost", admin(node, "verify", check=False).stdout)
+                    report = admin(node, "verify", check=False).stdout
+                    self.assertIn("shards looked at", report)
+                    self.assertNotIn("entries_lost", report)
 
             list(pool.map(verify, givers))
             moves.result()
