@@ -217,7 +217,7 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
 // The leader has passed the read barrier, and waited for the transactions that write these keys.
 // Any state from then on is as good as the leader's.
 Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant deadline) {
-  if (stopped_ || life_.vacant() || !life_.loss().empty() || applied() < request.confirmed)
+  if (stopped_ || life_.vacant() || !life_.sound() || applied() < request.confirmed)
     return not_leader({});
   services_.runtime.probe("replica.follower_answered");
   return query_feed(request, deadline);

@@ -308,11 +308,11 @@ std::vector<ShardStatus> ReplicaSet::status() const {
   for (const auto& [id, group] : groups_) {
     if (!group->life().held()) continue;
     const raft::Raft& core = group->core();
-    out.push_back(ShardStatus{static_cast<uint32_t>(id.value()), core.role(), core.leader(),
-                              core.term(), core.commit(), group->applied(), core.durable(),
-                              core.last_index(), group->life().loss(), core.copies(),
-                              core.members().all().size(), group->applier().level(),
-                              group->migrator().pending(), group->is_down()});
+    out.push_back(ShardStatus{
+        static_cast<uint32_t>(id.value()), core.role(), core.leader(), core.term(), core.commit(),
+        group->applied(), core.durable(), core.last_index(), group->life().loss(), core.copies(),
+        core.members().all().size(), group->applier().level(), group->migrator().pending(),
+        group->is_down(), group->life().sound()});
   }
   return out;
 }

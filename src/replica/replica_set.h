@@ -81,6 +81,7 @@ struct ShardStatus {
   uint32_t level = 0;     // its feature level (shard/features.h)
   std::string migration;  // the unfinished migration (migrator.h)
   bool down = false;      // as Group::is_down()
+  bool sound = false;     // as LifeCycle::sound()
 };
 
 class Coder;

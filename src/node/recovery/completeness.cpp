@@ -48,14 +48,14 @@ std::string Completeness::why_incomplete() {
   size_t lost = 0;
   size_t behind = 0;
   for (const replica::ShardStatus& shard : replicas.status()) {
-    if (!shard.loss.empty()) {
+    if (!shard.sound) {
       ++lost;
       continue;
     }
     const LogIndex end = log_ends_.try_emplace(shard.shard, shard.last).first->second;
     if (shard.applied < std::min(end, shard.last)) ++behind;
   }
-  if (lost > 0) return fmt::format("{} shards have lost their state or entries here", lost);
+  if (lost > 0) return fmt::format("{} shards lack their state or entries here", lost);
   if (const size_t bodies = replicas.repair().bodies_given_up()) {
     return fmt::format(
         "no node has all chunks of {} large bodies: {}, or delete the objects that "

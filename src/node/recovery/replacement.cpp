@@ -57,7 +57,7 @@ Replacement::View Replacement::view(const std::vector<NodeId>& nodes) const {
   }
   for (const replica::ShardStatus& shard : parts_.replicas.status()) {
     // A fresh disk has lost nothing, but has no data either.
-    if (parts_.peer_disks.admitted() && shard.loss.empty()) out.whole.insert(shard.shard);
+    if (parts_.peer_disks.admitted() && shard.sound) out.whole.insert(shard.shard);
     if (shard.role == raft::Role::kLeader) out.led.insert(shard.shard);
   }
   return out;

@@ -184,8 +184,7 @@ Result<InspectedShard> Coder::ask_inspection(const InspectShard& request) {
 
 Result<Group*> Coder::replica_of(uint32_t shard) const {
   const auto group = groups_.find(GroupId(shard));
-  if (group == groups_.end() || !group->second->life().held() ||
-      !group->second->life().loss().empty())
+  if (group == groups_.end() || !group->second->life().held() || !group->second->life().sound())
     return Status(Code::kUnavailable, "this node has no sound replica of the shard");
   return group->second.get();
 }

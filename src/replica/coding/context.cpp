@@ -26,7 +26,7 @@ Instant CodingContext::deadline() const {
 bool CodingContext::leads() const {
   const raft::Raft& core = group.core();
   return !parts.stop.cancelled() && core.role() == raft::Role::kLeader && core.term() == term_ &&
-         group.life().loss().empty();
+         group.life().sound();
 }
 
 Status CodingContext::refresh() {

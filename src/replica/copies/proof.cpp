@@ -96,9 +96,8 @@ Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const LogIndex applied = group.applied();
   const uint64_t discarded = group.life().states_discarded();
   CopyAnswers out;
-  out.complete = group.life().loss().empty() &&
-                 group.core().last_index().value() >= request.index && upkeep_.up_to_date() &&
-                 repair_.lacks_nothing();
+  out.complete = group.life().sound() && group.core().last_index().value() >= request.index &&
+                 upkeep_.up_to_date() && repair_.lacks_nothing();
   DRUMLIN_ASSIGN(const auto bodies,
                  read_state(services_, group, [&](const auto& view, const auto& keys) {
                    return look_up_bodies(view, keys, request.bodies);

@@ -49,8 +49,11 @@ class LifeCycle {
   // The same for any reactor.
   bool set_aside_anywhere() const { return set_aside_for_readers_.get(); }
   // What this replica has lost and not got back: the place in the log, or why its state is wrong.
-  // Empty: nothing.
+  // Empty: nothing. For reports only: a replica that a move fills or deletes has no state, but has
+  // lost nothing.
   std::string loss() const;
+  // Whether this replica has a state and has lost nothing. Check this before relying on its data.
+  bool sound() const { return !core_.state_lost() && loss().empty(); }
   // Changes whenever the state is discarded: what was read or stored before may be gone.
   uint64_t states_discarded() const;
 

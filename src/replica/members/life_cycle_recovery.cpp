@@ -149,7 +149,8 @@ Status LifeCycle::restart(const shard::Restart& order, Instant deadline) {
 std::string LifeCycle::loss() const {
   if (set_aside()) return kSetAside;
   if (group_.auditor_.state_is_wrong()) return "a state that differed from the other replicas";
-  if (core_.state_lost()) return "the key-value store";
+  if (core_.state_lost() && core_.members().votes(services_.options.self))
+    return "the key-value store";
   if (core_.damage().mark == 0) return {};
   const auto& losses = services_.superblock.get().losses;
   const auto loss = losses.find(id_);

@@ -55,8 +55,7 @@ void Verifier::run(const std::vector<Group*>& held) {
     if (stop_.cancelled()) return;
     const Census census = check(*group);
     ++report_.shards_done;
-    // A replica that has moved away meanwhile has no state either, but has lost nothing.
-    const bool lost = group->life().held() && !group->life().loss().empty();
+    const bool lost = !group->life().loss().empty();
     report_.lost += lost ? 1 : 0;
     report_.incomplete += census.lacking.size();
     report_.orphans += census.orphans.size();
@@ -88,7 +87,7 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
     report_.incomplete_objects.clear();
     std::erase_if(incomplete, [&](Group* group) {
       const Census census = check(*group);
-      const bool lost = group->life().held() && !group->life().loss().empty();
+      const bool lost = !group->life().loss().empty();
       shards += lost ? 1 : 0;
       bodies += census.lacking.size();
       missing += census.lacking_chunks + (lost ? 1 : 0);

@@ -45,7 +45,7 @@ class Verifier {
     bool running = false;
     uint32_t shards = 0;
     uint32_t shards_done = 0;
-    uint32_t lost = 0;        // shards in which this replica has lost data (Group::loss())
+    uint32_t lost = 0;        // shards in which this replica has lost data (LifeCycle::loss())
     uint64_t incomplete = 0;  // large bodies that lack chunks here
     uint64_t orphans = 0;     // deleted bodies that still have chunks, possibly for readers
     uint64_t drafts = 0;      // bodies that clients are sending, or have abandoned
