@@ -73,7 +73,7 @@ Result<shard::Shard> load(const MapKv& kv) {
   if (pointer) {
     DRUMLIN_ASSIGN(const shard::Installed installed, shard::decode_installed(*pointer));
     DRUMLIN_CHECK(shard::encode(installed) == *pointer);
-    DRUMLIN_CHECK_GE(installed.generation, 2u);
+    DRUMLIN_CHECK_GE(installed.generation, 1u);
     generation = installed.generation;
   }
   shard::Shard out(kShard, generation);
