@@ -41,7 +41,7 @@ struct NodeRecord {
   State state = State::kActive;
   NodeAddress address;
   std::string zone;
-  uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders
+  uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders and in kJoining
   std::string host = {};     // node.host: the machine that it shares. Empty: it has its own
   static constexpr uint8_t kAllSlots = 16;
   // The share of shards, in sixteenths, for whose slots this node is the last choice (slots.h).

@@ -87,7 +87,7 @@ Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardView
 bool can_return_without_leader(const Registry& registry, const Nodes& lost) {
   bool founder_remains = false;
   for (const auto& [node, record] : registry.nodes) {
-    const bool is_founder = record.incarnation == 0;
+    const bool is_founder = record.incarnation == 0 && record.state != NodeRecord::State::kJoining;
     if (!is_founder && lost.contains(node)) return false;
     founder_remains = founder_remains || (is_founder && !lost.contains(node));
   }

@@ -113,5 +113,15 @@ TEST(Restarts, LostNodesAreEmptiedAndTheNumberOfCopiesStays) {
   }
 }
 
+TEST(Restarts, ANodeWithAnUnfinishedJoinIsNoFounder) {
+  Registry registry;
+  registry.nodes[NodeId(1)].state = NodeRecord::State::kActive;
+  registry.nodes[NodeId(2)].state = NodeRecord::State::kActive;
+  registry.nodes[NodeId(3)].state = NodeRecord::State::kJoining;
+  EXPECT_TRUE(can_return_without_leader(registry, node_set({2})));
+  EXPECT_FALSE(can_return_without_leader(registry, node_set({2, 3})));
+  EXPECT_FALSE(can_return_without_leader(registry, node_set({1, 2})));
+}
+
 }  // namespace
 }  // namespace drumlin::placement
