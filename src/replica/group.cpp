@@ -257,6 +257,7 @@ void Group::tick() {
 }
 
 void Group::run_duties() {
+  if (!stopped_) date_corrector_.watch();
   for (LeaderDuty* const duty :
        std::array<LeaderDuty*, 4>{&level_raiser_, &mover_, &date_corrector_, &expirer_}) {
     if (!stopped_ && core_->role() == raft::Role::kLeader) duty->tick();

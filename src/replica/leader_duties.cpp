@@ -88,10 +88,9 @@ void Expirer::tick() {
   if (proposed.ok()) proposed_ = proposed->index;
 }
 
-void DateCorrector::tick() {
+void DateCorrector::watch() {
   const ClusterTime* const clocks = shard_.loop.clocks();
   if (clocks == nullptr) return;
-  if (shard_.applier.level() < shard::CorrectTime::kLevel) return;
   const ClusterTime::Now now = clocks->now();
   const Duration ahead = shard_.applier.time().date - now.time;
   const Instant instant = shard_.services.runtime.clock().now();
@@ -100,8 +99,14 @@ void DateCorrector::tick() {
     return;
   }
   ahead_since_ = std::min(ahead_since_, instant);
+}
+
+void DateCorrector::tick() {
+  if (ahead_since_ == kNever || shard_.applier.level() < shard::CorrectTime::kLevel) return;
+  const Instant instant = shard_.services.runtime.clock().now();
   if (instant - ahead_since_ < kCorrectionDelay || !shard_.propose(shard::CorrectTime()).ok())
     return;
+  const Duration ahead = shard_.applier.time().date - shard_.loop.clocks()->now().time;
   shard_.services.runtime.probe("clock.date_corrected");
   shard_.services.observer.log.info("clock", "the date of a shard lay in the future: taken back",
                                     {{"shard", shard_.id}, {"ahead_s", to_seconds(ahead)}});

@@ -63,6 +63,8 @@ class Mover final : public LeaderDuty {
 class DateCorrector final : public LeaderDuty {
  public:
   using LeaderDuty::LeaderDuty;
+  // Called before each tick, and on followers too, so that a new leader need not wait again.
+  void watch();
   void tick() override;
 
  private:

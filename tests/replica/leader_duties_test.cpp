@@ -100,7 +100,7 @@ TEST_F(MoverTest, AddsNoOlderNodeWhileAHigherLevelIsInTheLog) {
 struct DateCorrectorTest : DutyTest {
   DateCorrectorTest() { apply_level(1, world.clock().wall() + 1h); }
   // Returns the number of commands that the leader proposes in a minute.
-  int corrections(bool peers_answer) {
+  int corrections(bool peers_answer, int leads_from_second = 0) {
     DateCorrector corrector(led_shard());
     world.run([&] {
       for (int second = 0; second < 60; ++second) {
@@ -110,7 +110,8 @@ struct DateCorrectorTest : DutyTest {
           if (peers_answer) peer.answered(now, now, world.clock().wall());
         }
         time.look();
-        corrector.tick();
+        corrector.watch();
+        if (second >= leads_from_second) corrector.tick();
       }
     });
     return proposals;
@@ -125,6 +126,10 @@ struct DateCorrectorTest : DutyTest {
 
 TEST_F(DateCorrectorTest, CorrectsTheDateIfAMajorityOfClocksAgrees) {
   EXPECT_GT(corrections(/*peers_answer=*/true), 0);
+}
+
+TEST_F(DateCorrectorTest, ANewLeaderCountsItsTimeAsAFollower) {
+  EXPECT_EQ(corrections(/*peers_answer=*/true, /*leads_from_second=*/59), 1);
 }
 
 TEST_F(DateCorrectorTest, DoesNotTrustTheLeadersClockAlone) {
