@@ -6,6 +6,7 @@
 #include <charconv>
 #include "base/format/archive.h"
 #include "base/hash/digest.h"
+#include "membership/disks/disk_exchange.h"
 #include "placement/changes.h"
 #include "rpc/handshake.h"
 
@@ -95,10 +96,12 @@ struct JoinGrant {
   std::string founders;
   std::string enrollment;
   std::string first_access_key;
+  KnownDisks disks;
 
   void fields(auto& a) {
     a(id, founders, enrollment);
-    if (a.more(!first_access_key.empty())) a(first_access_key);
+    if (a.more()) a(first_access_key);
+    if (a.more()) a(disks);
   }
 };
 
@@ -177,17 +180,18 @@ Result<std::string> ask_member(const LocalNode& self, const rpc::Encrypt& encryp
   return std::string(in.rest());
 }
 
-Result<Config> try_join(const LocalNode& self, const rpc::Encrypt& encrypt, const std::string& ring,
+Result<Joined> try_join(const LocalNode& self, const rpc::Encrypt& encrypt, const std::string& ring,
                         const Endpoint& member, const JoinCredential& credential) {
   DRUMLIN_ASSIGN(const std::string granted,
                  ask_member(self, encrypt, member, credential,
                             encode_plain(join_request_of(self, ring, member)),
                             after(self.runtime.clock(), kJoinAttempt)));
-  DRUMLIN_ASSIGN(const auto grant, decode_plain<JoinGrant>(granted, "answer to a join"));
+  DRUMLIN_ASSIGN(auto grant, decode_plain<JoinGrant>(granted, "answer to a join"));
   DRUMLIN_ASSIGN(Config config,
                  enrolled_config(self.given, grant.id, grant.founders, grant.enrollment));
   if (config.first_access_key.empty()) config.first_access_key = grant.first_access_key;
-  return config;
+  grant.disks.forget(grant.id);
+  return Joined{std::move(config), std::move(grant.disks)};
 }
 
 // --- The member
@@ -300,8 +304,9 @@ Result<std::string> grant_join(const JoinHost& parts, JoinRequest request, const
                               .access_key = config.access_key,
                               .secret_key = config.secret_key,
                               .region = config.region};
-  return encode_plain(
-      JoinGrant{id, config.enrolled->founders, enrollment.encode(), config.first_access_key});
+  return encode_plain(JoinGrant{id, config.enrolled->founders, enrollment.encode(),
+                                config.first_access_key,
+                                disks_to_pass_on(parts, parts.peer_disks)});
 }
 
 Result<std::string> answer_addresses(AddressBook& book, std::string_view request) {
@@ -316,7 +321,7 @@ std::string token_text(const Config& config, uint64_t id) {
   return fmt::format("{:016x}{}", id, join_key(config, id));
 }
 
-Result<Config> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
+Result<Joined> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
                             const std::string& ring, Cancellation& stop) {
   DRUMLIN_ASSIGN(const JoinCredential credential, credential_of(self.config));
   DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(self.config.join));

@@ -4,7 +4,7 @@
 //   Hello, with the token's id  ->                  rpc/handshake.h
 //   == TLS, under the token's secret half or the cluster's secret ==
 //   its address and settings    ->                  checks them, adds the node to the registry
-//                               <-  id, founders, registry, secret, root keys, region
+//                               <-  id, founders, registry, disks, secret, root keys, region
 //                                   (never those that are being introduced)
 //
 // The new node formats its disk with that, and starts. It takes part once the controller has
@@ -24,10 +24,14 @@ namespace drumlin::membership {
 // cluster's final secret.
 std::string token_text(const Config& config, uint64_t id);
 
-// Joins the cluster at `cluster.join`, and returns this node's configuration in it. Retries for
-// half a minute while that cluster cannot answer. `ring`: the fingerprint of its keys for
-// encryption. Yields. Errors name cause and remedy.
-Result<Config> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
+// What a new node formats its disk with.
+struct Joined {
+  Config config;
+  KnownDisks disks = {};
+};
+// Joins the cluster at `cluster.join`. Retries for half a minute while that cluster cannot answer.
+// `ring`: the fingerprint of its keys for encryption. Yields. Errors name cause and remedy.
+Result<Joined> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
                             const std::string& ring, Cancellation& stop);
 
 // Whether the node is to join, or is a sole founder with an empty disk and `cluster.join`. Yields.

@@ -250,6 +250,21 @@ Status PeerDisks::retire(NodeId node, const std::vector<uint64_t>& incarnations)
   });
 }
 
+Status PeerDisks::learn(const KnownDisks& theirs) {
+  const Mutex::Guard guard(changing_);
+  KnownDisks next = known();
+  next.merge(theirs);
+  next.forget(config_.id);
+  std::erase_if(next.present, [this](const auto& each) { return was_removed(each.first); });
+  if (next == known()) return {};
+  runtime_.probe("membership.disks_learned");
+  seen_ = next.present;
+  return superblock_.change([&](wal::Superblock& block) {
+    fill(block);
+    block.retired = next.retired;
+  });
+}
+
 void PeerDisks::advanced(NodeId peer, const rpc::DiskPosition& disk) {
   const auto seen = seen_.find(peer);
   if (seen == seen_.end()) return;

@@ -24,7 +24,8 @@
 // disk again: see refused_by().
 //
 // A disk that an operator declares lost is retired: it is refused for good, and the next disk with
-// the node's number is accepted in its place. See node/recovery/replacement.h.
+// the node's number is accepted in its place. See node/recovery/replacement.h. Nodes pass
+// their records on, so that these outlive the nodes that made them (disks/disk_exchange.h).
 #pragma once
 
 #include <functional>
@@ -32,6 +33,7 @@
 #include <set>
 #include <vector>
 
+#include "membership/disks/known_disks.h"
 #include "node/config/config.h"
 #include "observe/observer.h"
 #include "rpc/identity.h"
@@ -76,6 +78,9 @@ class PeerDisks : public rpc::PeerAdmission {
 
   // The latest known state of the peers' disks.
   const std::map<NodeId, wal::LastSeen>& seen() const { return seen_; }
+  KnownDisks known() const { return {seen_, superblock_.get().retired}; }
+  // Adds the records of a member. Durable on return; yields.
+  Status learn(const KnownDisks& theirs);
 
   // Declares these disks of the node lost: they are refused for good. Durable on return; yields.
   // kFailedPrecondition: this node still hears from one of them.

@@ -20,8 +20,8 @@ Status Node::Parts::find_cluster(Cancellation& stop) {
   // The name in cluster.join may also stand for this node, which must not wait for itself.
   listeners.peer->close();
   if (!config.joins && !membership::finds_cluster(runtime, config, stop)) {
-    joined = config;
-    joined->join.clear();
+    joined = {config};
+    joined->config.join.clear();
     return {};
   }
   if (!config.joins) config.id = NodeId();
@@ -64,7 +64,7 @@ void Node::Parts::join() {
   }
   lost_disk = std::move(found);
   observer.log.warn("node", "this disk replaces a lost one: restarting to restore its shards",
-                    {{"boot_of_lost_disk", lost_disk->boot}});
+                    {{"after_boot", lost_disk->boot}});
   runtime.probe("node.disk_replaced");
   failed.cancel();
 }
@@ -83,6 +83,7 @@ void Node::Parts::await_copies() {
 void Node::Parts::start_membership() {
   runtime.spawn("copies", [this] { await_copies(); });
   runtime.spawn("records of peers", [this] { peer_disks->keep_records(failed); });
+  runtime.spawn("disks of peers", [this] { disk_exchange->run(failed); });
   runtime.spawn("registry", [this] { updater->run(failed); });
   runtime.spawn("controller", [this] { controller->run(failed); });
   runtime.spawn("addresses", [this] { address_book->run(failed); });

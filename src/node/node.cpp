@@ -114,7 +114,11 @@ Node::Node(Runtime& runtime, Config config, Hooks hooks)
 Node::~Node() = default;
 
 Status Node::Parts::open(Cancellation& stop) {
-  DRUMLIN_ASSIGN(const InitialDisk found, inspect_disk(runtime, config));
+  DRUMLIN_ASSIGN(InitialDisk found, inspect_disk(runtime, config));
+  if (found.fresh) {
+    found.block.peers = granted_disks.present;
+    found.block.retired = granted_disks.retired;
+  }
   DRUMLIN_TRY(fit_sizes_to_reserve(runtime, config));
   const auto store = [this](const membership::Enrollment& next) {
     data->change_superblock([&](wal::Superblock& block) {
@@ -189,13 +193,14 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
 
 void Node::Parts::build_membership() {
   build(updater, *registry, router->shards(), *replicas, *peer_disks, data->kv->durable());
+  build(disk_exchange, *peer_disks);
   build(address_book, *registry, *peer_disks, encrypt, [this] { update_members(); });
   build(reports, *registry, *replicas, data->drives.get());
   build(controller, *updater, *reports, *replicas);
   build(catalogue_copy, *registry, *services, *replicas, *router);
   catalogue_copy->load();
   build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy);
-  build(replacement, *updater, *peer_disks, *replicas, *recovery);
+  build(replacement, *updater, *peer_disks, *disk_exchange, *replicas, *recovery);
   build(completeness, *registry, *data, *services, *replicas);
   build(rotation, *registry, *agreement, *router);
 }
@@ -399,8 +404,10 @@ Status Node::run(Cancellation& stop) {
   for (;;) {
     Parts& last = *parts_;
     DRUMLIN_ASSIGN(Config config,
-                   last.joined ? *last.joined : config_from_disk(last.runtime, last.given));
-    parts_ = std::make_unique<Parts>(last.runtime, last.given, std::move(config), last.hooks);
+                   last.joined ? last.joined->config : config_from_disk(last.runtime, last.given));
+    auto next = std::make_unique<Parts>(last.runtime, last.given, std::move(config), last.hooks);
+    if (last.joined) next->granted_disks = last.joined->disks;
+    parts_ = std::move(next);
     const Status ended = parts_->run(stop);
     if (!(parts_->lost_disk || parts_->joined) || !ended.ok() || stop.cancelled()) return ended;
   }

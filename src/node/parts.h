@@ -10,6 +10,7 @@
 #include "membership/address_book.h"
 #include "membership/cluster_state.h"
 #include "membership/controller.h"
+#include "membership/join.h"
 #include "node/admin/admin.h"
 #include "node/frontends.h"
 #include "node/peer_set.h"
@@ -57,6 +58,7 @@ struct Node::Parts {
   std::unique_ptr<remote::Remotes> remotes;
 
   std::unique_ptr<membership::RegistryUpdater> updater;
+  std::unique_ptr<membership::DiskExchange> disk_exchange;
   std::unique_ptr<membership::AddressBook> address_book;
   std::unique_ptr<membership::Reports> reports;
   std::unique_ptr<membership::Controller> controller;
@@ -84,7 +86,9 @@ struct Node::Parts {
   // Set when our disk replaces a lost one, and the node must start again.
   std::optional<LostDiskBounds> lost_disk;
   // Set by find_cluster(): the node must start again with this configuration.
-  std::optional<Config> joined;
+  std::optional<membership::Joined> joined;
+  // Of the join before this start.
+  membership::KnownDisks granted_disks;
 
  private:
   // `uses`: the members of Part::Parts.

@@ -212,7 +212,8 @@ void Raft::handle_vote_request(const Message& m) {
       reset_election_timer();
     }
   }
-  if (!reply.reject && own_vote() == Votes::Vote::kForgetful) reply.mark = damage_.mark;
+  // Not by own_vote(): a log that has lost its changes of members may wrongly say that we are alone.
+  if (!reply.reject && damage_.known_index == LogIndex()) reply.mark = damage_.mark;
   send(std::move(reply));
 }
 

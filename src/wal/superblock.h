@@ -41,6 +41,7 @@ struct LastSeen {
   uint64_t lsn = 0;    // its log was durable up to here
   uint64_t votes = 0;  // HardStateStore::changes()
   bool operator==(const LastSeen&) const = default;
+  void fields(auto& a) { a(incarnation, boot, run, lsn, votes); }
 };
 
 // A disk that a peer has lost, as an operator says: see node/recovery/replacement.h. It must never take part again.
@@ -48,6 +49,7 @@ struct Retired {
   uint64_t incarnation = 0;
   uint64_t boot = 0;  // the last that we have met; 0: none
   bool operator==(const Retired&) const = default;
+  void fields(auto& a) { a(incarnation, boot); }
 };
 
 struct Superblock {

@@ -28,6 +28,16 @@ bool keeps_a_replica(const placement::ShardTable& table, const std::vector<NodeI
   });
 }
 
+// Each founder has met the first disks of all others. Nodes that joined under an earlier release
+// may know none of them, and accept any. Without another founder a disk therefore has no proof that
+// it is the first of its node.
+bool is_proven_first_disk(const placement::Registry& registry, NodeId self) {
+  return std::ranges::any_of(registry.nodes, [self](const auto& each) {
+    return each.first != self && each.second.incarnation == 0 &&
+           each.second.state != placement::NodeRecord::State::kJoining;
+  });
+}
+
 }  // namespace
 
 Replacement::Replacement(const Parts& parts) : parts_(parts) {
@@ -245,6 +255,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
 
 std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) {
   LostDiskBounds lost_disk;
+  membership::KnownDisks disks;
   bool replaces = false;
   // The peers may know of further nodes, which must be asked too.
   for (std::set<NodeId> answered;;) {
@@ -254,10 +265,13 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
     if (next == peers.end()) break;
     // An older release does not know these requests.
     const Status exchanged = parts_.registry.exchange(*next);
-    const auto answer = exchanged.ok() || exchanged.is(Code::kUnsupported)
-                            ? parts_.nodes.call(*next, GetLostDiskBounds{}, deadline())
-                            : exchanged;
+    const auto known = exchanged.ok() || exchanged.is(Code::kUnsupported)
+                           ? parts_.disk_exchange.exchange(*next)
+                           : exchanged;
+    const auto answer =
+        known.ok() ? parts_.nodes.call(*next, GetLostDiskBounds{}, deadline()) : known.status();
     if (answer.ok()) {
+      disks.merge(*known);
       replaces = replaces || answer->retired;
       lost_disk.boot = std::max(lost_disk.boot, answer->bounds.boot);
       for (const auto& [group, term] : answer->bounds.terms)
@@ -269,7 +283,9 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
       return std::nullopt;
     }
   }
-  if (!replaces) return std::nullopt;
+  if (!replaces && is_proven_first_disk(parts_.registry.get(), parts_.config.id))
+    return std::nullopt;
+  lost_disk.boot = disks.first_boot_of_new_disk(parts_.config.id, lost_disk.boot);
   return lost_disk;
 }
 

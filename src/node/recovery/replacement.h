@@ -6,8 +6,8 @@
 // The new disk does not know the votes and acknowledgements of the lost one. So before it takes
 // part, it asks all others what these can have been (lost_disk_bounds()), and starts again as a
 // replica that has lost everything (take_over()):
-//   - its boot counter continues after that of the lost disk, because shards identify a node's
-//     commands by it;
+//   - its boot counter leaps beyond any that the lost disk can have had, because shards identify a
+//     node's commands by it;
 //   - its term in each shard is the highest of the others, and its vote in that term is used up.
 //     The lost disk may have voted in any term that another voter has entered, and in no later one;
 //   - each shard is marked as lost (raft::Damage). Leaders ignore its earlier acknowledgements and
@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "membership/disks/disk_exchange.h"
 #include "node/recovery/shard_recovery.h"
 
 namespace drumlin::node {
@@ -33,7 +34,7 @@ inline constexpr const char* kDiskWasReplaced = "the node's disk was replaced";
 
 // Upper bounds of the boot counter and the terms that the lost disk of a node can have used.
 struct LostDiskBounds {
-  uint64_t boot = 0;  // the highest boot counter that any node has seen
+  uint64_t boot = 0;
   std::map<GroupId, Term> terms;
 };
 
@@ -127,6 +128,7 @@ class Replacement {
   struct Parts : LocalNode {
     membership::RegistryUpdater& registry;
     membership::PeerDisks& peer_disks;
+    membership::DiskExchange& disk_exchange;
     const replica::ReplicaSet& replicas;
     ShardRecovery& recovery;
   };
