@@ -99,8 +99,9 @@ Superblock everything(Source& source) {
     out.peers[NodeId(source.number())] = {source.number(), source.number(), source.number(),
                                           source.number(), source.number()};
   for (size_t n = source.below(6); n > 0; --n)
-    out.losses[GroupId(source.byte())] = {source.number(), source.flag(), Term(source.number()),
-                                          LogIndex(source.number()), source.string(40)};
+    out.losses[GroupId(source.byte())] = {
+        source.number(), static_cast<wal::Loss::Cause>(source.byte() % 5), Term(source.number()),
+        LogIndex(source.number()), source.string(40)};
   out.kv_damaged = source.flag();
   return out;
 }

@@ -110,7 +110,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   const bool same_disk = !swapped_.contains({node, group});
   // An old image of an unsynced log can be empty too, but its loss is not certain.
   const bool takes_over =
-      !same_disk && damage.mark != 0 && damage.certain && log.last_index() == LogIndex();
+      !same_disk && damage.mark != 0 && damage.certain() && log.last_index() == LogIndex();
   if (takes_over) taken_over(node, group, state);
   if (same_disk &&
       (state.term < known.term ||
@@ -155,10 +155,10 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   }
   replica.only_in_state.clear();
   std::erase_if(replica.skipped_by_leaving, [&](LogIndex index) { return index > log.start(); });
-  replica.forgetful = damage.mark != 0 && damage.known_index == LogIndex();
+  replica.forgetful = damage.mark != 0 && damage.index == LogIndex();
   replica.votes_by_loss = damage.mark != 0 && !replica.forgetful;
   replica.ends_before_loss.reset();
-  if (damage.certain) replica.ends_before_loss.emplace(log.last_term(), log.last_index());
+  if (damage.certain()) replica.ends_before_loss.emplace(log.last_term(), log.last_index());
   if (damage.mark == 0 && same_disk) replica.lost.clear();
   // The recovered log is durable, because opening it has synced it.
   replica.log.clear();

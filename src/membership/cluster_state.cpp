@@ -31,6 +31,15 @@ std::vector<NodeId> ClusterState::plan_slots(uint32_t shard, coding::Scheme sche
   return placement::plan_slots(parts_.registry.get(), shard, scheme, current);
 }
 
+// The learners of a shard at rest have nothing that its voters have not acknowledged. So a sole
+// voter with a torn tail goes on without its learner, as a single node would.
+raft::Nodes ClusterState::witnesses_of(GroupId group) const {
+  const placement::ShardRecord& shard = parts_.registry.get().shards.at(group.value());
+  raft::Nodes out = shard.moving ? shard.holders : shard.voters;
+  std::erase_if(out, [this](NodeId node) { return parts_.peer_disks.awaits_new_disk(node); });
+  return out;
+}
+
 uint64_t ClusterState::newest_boot(NodeId node) const {
   if (node == parts_.config.id) return parts_.identity.boot;
   // A removed node never returns, so all that it has begun is abandoned.

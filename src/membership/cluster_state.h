@@ -28,6 +28,7 @@ class ClusterState final : public replica::ClusterView {
   std::optional<uint32_t> level_of(NodeId node) const override {
     return parts_.agreement.level_of(node);
   }
+  raft::Nodes witnesses_of(GroupId group) const override;
   uint64_t newest_boot(NodeId node) const override;
 
  private:

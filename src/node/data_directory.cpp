@@ -82,12 +82,8 @@ Status DataDirectory::note_torn_end(const wal::Hole& hole, const replica::Voters
       const bool alone = registry_.get().shards[group.value()].holders == raft::Nodes{config_.id};
       if (alone || !(hole.any_group || named)) continue;
       if (!replica::has_taken_part(*hard_states, group, founders, config_.id)) continue;
-      wal::Loss& loss = block.losses[group];
-      loss.mark = block.boot_counter + 1;
-      loss.known_term = Term();
-      loss.known_index = LogIndex();
-      if (loss.where == replica::kSetAside) continue;  // only an operator may end that
-      loss.where = hole.file + " at offset " + std::to_string(hole.offset);
+      block.add_loss(group, {block.boot_counter + 1, wal::Loss::Cause::kTornTail, Term(),
+                             LogIndex(), hole.file + " at offset " + std::to_string(hole.offset)});
     }
   });
 }

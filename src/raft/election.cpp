@@ -60,16 +60,9 @@ void Raft::campaign() {
   reset_election_timer();
   leader_ = NodeId();
   set_role(Role::kPreCandidate);
-  votes_.reset();
+  begin_ballot(/*transfer=*/false);
   votes_.record(config_.self, own_vote());
-  if (members().tally(votes_) == Tally::kWon) {
-    become_candidate();
-    return;
-  }
-  Message request;
-  request.type = MessageType::kPreVote;
-  request.term = term_ + 1;
-  request_votes(std::move(request));
+  count_votes();
 }
 
 void Raft::become_candidate(bool transfer) {
@@ -77,20 +70,29 @@ void Raft::become_candidate(bool transfer) {
   leader_ = NodeId();
   verified_ = LogIndex();
   set_role(Role::kCandidate);
-  votes_.reset();
+  begin_ballot(transfer);
   set_hard_state(term_ + 1, config_.self);  // our own vote counts once it is durable
-  Message request;
-  request.type = MessageType::kVote;
-  request.transfer = transfer;
-  request_votes(std::move(request));
+  request_votes();
 }
 
-void Raft::request_votes(Message request) {
+void Raft::begin_ballot(bool transfer) {
+  votes_ = {};
+  asked_ = {config_.self};
+  ballot_is_transfer_ = transfer;
+}
+
+// Called again after each answer, which may name further witnesses.
+void Raft::request_votes() {
+  Message request;
+  request.type = role_ == Role::kCandidate ? MessageType::kVote : MessageType::kPreVote;
+  request.term = role_ == Role::kCandidate ? term_ : term_ + 1;
+  request.transfer = ballot_is_transfer_;
   request.index = log_.last_index();
   request.log_term = log_.last_term();
-  for (const NodeId node : members().all()) {
+  request.has_whole_term = has_whole_last_term();
+  for (const NodeId node : votes_.electorate(members())) {
     request.to = node;
-    if (node != config_.self && members().votes(node)) send(request);
+    if (asked_.insert(node).second) send(request);
   }
 }
 
@@ -98,6 +100,8 @@ void Raft::become_leader() {
   DRUMLIN_CHECK(role_ == Role::kCandidate);
   set_role(Role::kLeader);
   leader_ = config_.self;
+  led_term_ = term_;
+  leaderless_timeouts_ = 0;
   quorum_elapsed_ = 0;
   progress_.clear();
   track_members(log_.last_index() + 1);
@@ -142,29 +146,29 @@ bool Raft::in_lease() const {
 }
 
 bool Raft::up_to_date(const Message& m) const {
-  const std::pair ours(log_.last_term(), log_.last_index());
-  const std::pair known(damage_.known_term, damage_.known_index);
-  return std::pair(m.log_term, m.index) >= std::max(ours, known);
+  return LogEnd(m.log_term, m.index) >= log_end() && !refuses_older_peer(m);
 }
 
-bool Raft::may_lead() const {
-  return !damage_.certain && !state_lost_;
+// Any log may be the newest, and so the only one that can win. But voters with a state come first,
+// because other leaders only pass their log on.
+bool Raft::may_campaign() const {
+  if (alone() ? state_lost_ : disk_stalled_) return false;
+  const bool has_nothing = log_.last_index() == (state_lost_ ? log_.start() : LogIndex());
+  // If all copies are lost, an operator must restart the group: it must not begin again at entry 1.
+  if (has_nothing && (damage_.certain() || !may_be_voter())) return false;
+  return (may_be_voter() && !state_lost_) || leaderless_timeouts_ > kPatientTimeouts;
 }
 
-// A candidate may count this learner as a voter, by a change that a later leader has overwritten
-// here. If another voter has lost entries, the candidate cannot win without this vote, and only the
-// learner's log can. Not with fewer than three voters: a sole voter that has lost committed entries
-// would elect the learner alone.
-bool Raft::blocks_elections() const {
-  return refusals_as_learner_ > kPatientTimeouts && members().learners.contains(config_.self) &&
-         members().voters.size() >= 3 && !members().joint();
-}
-
-// At a timeout of one that may not lead.
-bool Raft::is_interim_leader() {
-  leaderless_timeouts_ = leader_ == NodeId() ? leaderless_timeouts_ + 1 : 0;
-  leader_ = NodeId();
-  return leaderless_timeouts_ > kPatientTimeouts && !damage_.certain && !alone();
+void Raft::time_out() {
+  ++leaderless_timeouts_;
+  if (may_campaign()) {
+    campaign();
+    return;
+  }
+  // As a candidate does: else the shard would seem to serve for ever. A replica that waits for
+  // its first snapshot knows no members, and needs the name to accept that.
+  if (members().contains(config_.self)) leader_ = NodeId();
+  reset_election_timer();
 }
 
 // Once a majority has what our log has, one of them can lead. If it does not come to that, others may try.
@@ -172,15 +176,8 @@ void Raft::end_standing_in() {
   const bool done = commit_ == log_.last_index();
   if (!done && ++standing_in_ticks_ < kPatientTimeouts * config_.election_ticks_max) return;
   if (done) probe("raft.stood_in");
-  standing_in_ticks_ = leaderless_timeouts_ = 0;
+  standing_in_ticks_ = 0;
   become_follower(term_, NodeId());
-}
-
-// Of an only voter it is asked only if it may lead: then its torn tail was never acknowledged, or nobody can
-// tell.
-Votes::Vote Raft::own_vote() const {
-  const bool remembers = damage_.mark == 0 || damage_.known_index != LogIndex() || alone();
-  return remembers ? Votes::Vote::kYes : Votes::Vote::kForgetful;
 }
 
 void Raft::handle_vote_request(const Message& m) {
@@ -190,10 +187,7 @@ void Raft::handle_vote_request(const Message& m) {
     probe("raft.vote_refused_by_lease");
     return;
   }
-  if (m.term >= term_ && !up_to_date(m)) {
-    probe("raft.vote_refused_by_log");
-    if (members().learners.contains(config_.self)) ++refusals_as_learner_;
-  }
+  if (m.term >= term_ && !up_to_date(m)) probe("raft.vote_refused_by_log");
   if (!pre && m.term > term_) become_follower(m.term, NodeId());
   Message reply;
   reply.type = pre ? MessageType::kPreVoteReply : MessageType::kVoteReply;
@@ -212,8 +206,12 @@ void Raft::handle_vote_request(const Message& m) {
       reset_election_timer();
     }
   }
-  // Not by own_vote(): a log that has lost its changes of members may wrongly say that we are alone.
-  if (!reply.reject && damage_.known_index == LogIndex()) reply.mark = damage_.mark;
+  if (!reply.reject) {
+    const Votes::Vote vote = grant_for({m.log_term, m.index}, m.has_whole_term);
+    if (vote.doubt) reply.mark = damage_.mark;
+    reply.loss = vote.doubt.value_or(LossKind::kPossible);
+    reply.witnesses.assign(vote.witnesses.begin(), vote.witnesses.end());
+  }
   send(std::move(reply));
 }
 
@@ -221,17 +219,25 @@ void Raft::handle_vote_reply(const Message& m) {
   const bool pre = m.type == MessageType::kPreVoteReply;
   if (role_ != (pre ? Role::kPreCandidate : Role::kCandidate)) return;
   if (pre && !m.reject && m.term != term_ + 1) return;  // of an earlier campaign
-  const auto granted = m.mark == 0 ? Votes::Vote::kYes : Votes::Vote::kForgetful;
   if (!m.reject && m.mark != 0) probe("raft.forgetful_vote");
-  votes_.record(m.from, m.reject ? Votes::Vote::kNo : granted);
+  votes_.record(m.from, {!m.reject,
+                         m.mark == 0 ? std::nullopt : std::optional(m.loss),
+                         {m.witnesses.begin(), m.witnesses.end()}});
   count_votes();
 }
 
 void Raft::count_votes() {
-  switch (members().tally(votes_)) {
+  const Tally tally = votes_.tally(members());
+  if (tally == Tally::kWonInFull && role_ == Role::kCandidate) {
+    probe("raft.full_election");
+    output().passed_over = votes_.doubtful();
+  }
+  switch (tally) {
     case Tally::kPending:
+      request_votes();
       break;
     case Tally::kWon:
+    case Tally::kWonInFull:
       if (role_ == Role::kPreCandidate) {
         become_candidate();
       } else {

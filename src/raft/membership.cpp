@@ -30,13 +30,6 @@ Membership Membership::leaving() const {
   return out;
 }
 
-Tally Membership::tally(const Votes& votes) const {
-  const Tally first = votes.tally(voters);
-  const Tally second = joint() ? votes.tally(outgoing) : first;
-  if (first == Tally::kLost || second == Tally::kLost) return Tally::kLost;
-  return first == second ? first : Tally::kPending;
-}
-
 // u8 format, then for voters, outgoing and learners: u32 number, and u64 ids in ascending order.
 std::string Membership::encode() const {
   std::string bytes;

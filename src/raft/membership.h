@@ -50,8 +50,6 @@ struct Membership {
     };
     return joint() ? std::min(reached(voters), reached(outgoing)) : reached(voters);
   }
-  // An election must be won in each half.
-  Tally tally(const Votes& votes) const;
 
   // The data of an entry of EntryKind::kMembership.
   std::string encode() const;

@@ -33,9 +33,8 @@ struct Progress {
   uint64_t can_lead_ticks = 0;  // for how long, without a break or a failed transfer
   uint64_t silent_ticks = 0;    // since its last answer
 
-  // It has lost entries and says so under this mark, until it has the one at `heal`: see Raft::note_mark().
-  uint64_t mark = 0;
-  LogIndex heal;
+  uint64_t mark = 0;  // of its Damage, by its last answer
+  LogIndex heal;      // see older_peers.cpp; 0 for all others
 
   // Sent and not acknowledged.
   struct InFlight {

@@ -14,12 +14,12 @@ Raft::Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage
       durable_state_(hard_state),
       commit_(commit),
       applied_(commit),
-      durable_(log_.last_index()),
-      damage_(damage) {
+      durable_(log_.last_index()) {
   DRUMLIN_CHECK(!founders_.voters.empty());
   DRUMLIN_CHECK_LE(commit_, log_.last_index());
   DRUMLIN_CHECK_GE(commit_, log_.start());
   if (HardState{term_, vote_} != durable_state_) output().hard_state = HardState{term_, vote_};
+  set_damage(damage);
   reset_election_timer();
   // Nobody else could lead: no reason to wait.
   if (alone()) election_timeout_ = 1;
@@ -76,6 +76,7 @@ void Raft::hard_state_persisted(HardState state) {
   if (state != HardState{term_, vote_}) return;
   durable_state_ = state;
   release_gated();
+  report_if_healed();
   if (role_ == Role::kCandidate && vote_ == config_.self) {
     votes_.record(config_.self, own_vote());
     count_votes();
@@ -84,7 +85,6 @@ void Raft::hard_state_persisted(HardState state) {
 
 void Raft::tick() {
   ++ticks_;
-  if (leader_ != NodeId()) refusals_as_learner_ = 0;
   if (role_ == Role::kLeader && state_lost_) end_standing_in();
   if (role_ == Role::kLeader) {
     if (++quorum_elapsed_ >= config_.election_ticks_max) check_quorum();
@@ -97,15 +97,7 @@ void Raft::tick() {
     continue_change();
     return;
   }
-  if (++election_elapsed_ < election_timeout_) return;
-  if (!may_campaign() || (disk_stalled_ && !alone()) || (!may_lead() && !is_interim_leader())) {
-    // As a candidate does: else the shard would seem to serve for ever. A replica that waits for
-    // its first snapshot knows no members, and needs the name to accept that.
-    if (members().contains(config_.self)) leader_ = NodeId();
-    reset_election_timer();
-  } else {
-    campaign();
-  }
+  if (++election_elapsed_ >= election_timeout_) time_out();
 }
 
 void Raft::set_disk_stalled(bool stalled) {
@@ -121,8 +113,36 @@ void Raft::set_state_lost(bool lost) {
   become_follower(term_, NodeId());
 }
 
-void Raft::mark_cleared(uint64_t mark) {
-  if (damage_.mark == mark) damage_ = {};
+// Enters a later term, and answers the leader of an earlier one. False: the message is done with.
+bool Raft::check_term(const Message& message) {
+  const MessageType type = message.type;
+  const bool from_leader = type == MessageType::kAppend || type == MessageType::kHeartbeat;
+  // Not already at the start: a replica that was removed meanwhile would get ahead of its group.
+  if (from_leader && message.term == term_ && term_ <= damaged_in_) {
+    probe("raft.damage_ends_term");
+    become_follower(term_ + 1, NodeId());
+  }
+  if (message.term > term_) {
+    // A granted pre-vote carries the term that we would campaign in: not yet anybody's.
+    const bool hypothetical = type == MessageType::kPreVoteReply && !message.reject;
+    const bool stands_again = role_ == Role::kLeader && message.transfer;
+    if (!hypothetical) {
+      become_follower(message.term, from_leader ? message.from : NodeId());
+    }
+    if (!stands_again) return true;
+    become_candidate(/*transfer=*/true);  // at once, so that clients wait for no timeout
+  } else if (message.term < term_ && from_leader) {
+    // A leader of the past, or one whose follower has moved on without it: tell it our term.
+    Message reply;
+    reply.type = MessageType::kAppendReply;
+    reply.to = message.from;
+    reply.reject = true;
+    reply.index = message.index;
+    reply.transfer = message.term == damaged_in_ && term_ == damaged_in_ + 1 && vote_ == NodeId() &&
+                     leader_ == NodeId();
+    send(std::move(reply));
+  }
+  return message.term == term_;
 }
 
 void Raft::step(Message message) {
@@ -134,25 +154,7 @@ void Raft::step(Message message) {
     handle_vote_request(message);
     return;
   }
-  if (message.term > term_) {
-    // A granted pre-vote carries the term that we would campaign in: not yet anybody's.
-    const bool hypothetical = type == MessageType::kPreVoteReply && !message.reject;
-    if (!hypothetical) {
-      const bool from_leader = type == MessageType::kAppend || type == MessageType::kHeartbeat;
-      become_follower(message.term, from_leader ? message.from : NodeId());
-    }
-  } else if (message.term < term_) {
-    // A leader of the past, or one whose follower has moved on without it: tell it our term.
-    if (type == MessageType::kAppend || type == MessageType::kHeartbeat) {
-      Message reply;
-      reply.type = MessageType::kAppendReply;
-      reply.to = message.from;
-      reply.reject = true;
-      reply.index = message.index;
-      send(std::move(reply));
-    }
-    return;
-  }
+  if (!check_term(message)) return;
   const bool answer = type == MessageType::kAppendReply || type == MessageType::kHeartbeatReply;
   if (answer && !progress_.contains(message.from)) return;  // not our follower, or not any more
   switch (type) {

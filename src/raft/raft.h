@@ -8,15 +8,9 @@
 //   - a candidate counts its own vote, and a leader its own log, only once they are durable. A leader
 //     sends entries to others before its own disk has them: the disks work in parallel.
 //
-// A replica whose disk has lost entries (Damage) must not be counted on by its former promises:
-//   - its vote compares with the last entry that it once had; if that is not known, the vote counts only in an
-//     election that every voter grants (Votes), so that any intact copy of a committed entry decides;
-//   - if the loss is certain it does not stand for election itself;
-//   - its mark is in every answer. A leader that learns of one forgets what the replica has acknowledged, and
-//     appends an entry: once the replica durably has that, it has all that was ever committed, and is told so.
-//     An entry of the leader's from before would prove nothing: it may be among what was lost.
-// Alone in its group, a replica with a certain loss never leads: the group stands still until accept_loss().
-// (Alagappan et al., FAST'18, for logs with holes.)
+// A replica whose disk has lost entries votes by a bound on what it had (damage.h), and votes.h says
+// when that elects a leader. If a majority has certainly lost entries that no candidate is known to
+// have, the group stands still until accept_loss().
 //
 // Pre-vote, check-quorum and the leader's lease on votes keep a node that was away from disturbing
 // (Ongaro's thesis 4.2.3, 9.6). Reads are ReadIndex (6.4): confirmed by a round of heartbeats that
@@ -28,10 +22,12 @@
 // A change of membership (membership.h) takes effect on a replica as soon as it is in its log, and is
 // undone if it is truncated. Every replica answers votes and appends, whatever its own log says about
 // the members: that log may be behind. A leader that is no longer a voter resigns once that is
-// committed, and an undamaged voter has the committed log.
+// committed, and an undamaged voter has the committed log. After a long time without a leader, a
+// replica that is no voter campaigns too, as its log may be the only one that can win.
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -44,6 +40,7 @@
 #include "raft/progress.h"
 #include "raft/quorum.h"
 #include "raft/types.h"
+#include "raft/votes.h"
 
 namespace drumlin::raft {
 
@@ -83,6 +80,7 @@ struct Output {
   std::vector<uint64_t> reads_failed;  // leadership was lost before they were confirmed
   bool commit_changed = false;
   bool role_changed = false;
+  Nodes passed_over;  // it has won a full election, and may lack what these replicas have lost
   uint64_t healed =
       0;  // the mark of a Damage that is over: once that is on the disk, see mark_cleared()
 };
@@ -101,9 +99,14 @@ class Raft {
     size_t max_uncommitted_bytes = 64u << 20;
     Rng rng{0};
     ProbeSink* probes = nullptr;
+    // The nodes that vote or may come to, by a durable record outside the log, whose changes of
+    // members may be among the lost entries. A leader's must name a node before it is promoted.
+    // Null: the members never change.
+    std::function<Nodes()> witnesses = nullptr;
   };
 
   // From what the disk holds: all of `log` is durable; `commit` is known to be committed (applied).
+  // The caller stores damage() afterwards, or the bound would rise with each start.
   Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage damage = {});
 
   void tick();
@@ -169,9 +172,9 @@ class Raft {
   void hard_state_persisted(HardState state);
   // The disk does not know of that damage any more.
   void mark_cleared(uint64_t mark);
-  // An operator says that what was lost is lost: from now on this replica is one like any other. Committed
-  // entries may be gone for good.
-  void accept_loss() { damage_ = {}; }
+  // An operator gives up what lies beyond `newest`, the end of the best log that is left anywhere.
+  // That becomes the bound, unless this log has reached it. Committed entries may be gone for good.
+  void accept_loss(LogEnd newest = {});
   // The answer to a Fetch; empty if it failed (it will be asked for again).
   void fetched(const Output::Fetch& wanted, std::vector<Entry> entries);
   // The end of an Output::Snapshot: what it holds is durable there up to `index`; 0: it did not get there.
@@ -198,6 +201,9 @@ class Raft {
   LogIndex commit() const { return commit_; }
   LogIndex durable() const { return durable_; }
   LogIndex last_index() const { return log_.last_index(); }
+  LogEnd log_end() const { return {log_.last_term(), log_.last_index()}; }
+  // Whether it has led the term of its last entry since its start.
+  bool has_whole_last_term() const;
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }  // of a leader; else 0
   // The newest in the log, committed or not.
   const Membership& members() const { return members_at(log_.last_index()); }
@@ -224,17 +230,18 @@ class Raft {
   void become_follower(Term term, NodeId leader);
   void campaign();
   void become_candidate(bool transfer = false);
-  void request_votes(Message request);
+  void begin_ballot(bool transfer);
+  void request_votes();
   void become_leader();
   void count_votes();
   void check_quorum();
   void reset_election_timer();
   bool in_lease() const;
   bool up_to_date(const Message& m) const;
-  bool may_lead() const;
-  bool is_interim_leader();
+  void time_out();
+  bool may_campaign() const;
   void end_standing_in();
-  Votes::Vote own_vote() const;
+  Votes::Vote own_vote() const { return grant_for(log_end(), has_whole_last_term()); }
   void handle_vote_request(const Message& m);
   void handle_vote_reply(const Message& m);
   void set_role(Role role);
@@ -255,7 +262,7 @@ class Raft {
   void send_append(NodeId to, Progress& progress, std::vector<Entry> entries);
   void send_check(NodeId to, const Progress& progress);
   void want_snapshot(NodeId to, Progress& progress);
-  void note_mark(const Message& m, Progress& progress);
+  void note_losses(const Message& m, Progress& progress);
   bool may_send(const Progress& progress) const;
   void advance_commit(LogIndex to);
   void commit_by_majority();
@@ -279,14 +286,24 @@ class Raft {
   // Changes of membership (reconfiguration.cpp)
   LogIndex members_index() const;
   bool alone() const;  // whether this replica is a quorum by itself
-  bool may_campaign() const;
-  bool blocks_elections() const;
+  bool may_be_voter() const;
   Status may_change_members() const;
   void append_membership(const Membership& next);
   void track_members(LogIndex next);
   void continue_change();
   void resign();
 
+  // Lost entries (damage.cpp)
+  void set_damage(Damage damage);
+  void report_if_healed();
+  Votes::Vote grant_for(LogEnd candidate, bool has_whole_term) const;
+
+  // older_peers.cpp
+  void restore_older_peer(const Message& m, Progress& progress);
+  static uint64_t healed_mark_of_older_peer(const Progress& progress);
+  bool refuses_older_peer(const Message& request) const;
+
+  bool check_term(const Message& message);
   void send(Message message);
   void gate(Message message);
   void release_gated();
@@ -313,6 +330,8 @@ class Raft {
   bool disk_stalled_ = false;
   bool willing_ = true;
   Damage damage_;
+  Term damaged_in_;  // leaders up to this term may count on entries that are lost here
+  Term led_term_;    // the last since the start
   bool state_lost_ = false;
   Role role_ = Role::kFollower;
   NodeId leader_;
@@ -320,9 +339,10 @@ class Raft {
   uint32_t election_elapsed_ = 0;
   uint32_t election_timeout_ = 0;
   uint32_t leaderless_timeouts_ = 0;  // in a row
-  uint32_t refusals_as_learner_ = 0;  // of candidates with older logs, since the last leader
   uint32_t standing_in_ticks_ = 0;
   Votes votes_;
+  Nodes asked_;  // in this ballot
+  bool ballot_is_transfer_ = false;
 
   std::map<NodeId, Progress> progress_;  // leader: of the others
   uint32_t quorum_elapsed_ = 0;

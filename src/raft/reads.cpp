@@ -13,7 +13,7 @@ void Raft::broadcast_heartbeat() {
     // Beyond its match the follower may hold other entries than ours.
     m.commit = std::min(commit_, progress.match);
     m.round = round_;
-    if (progress.mark != 0 && progress.match >= progress.heal) m.mark = progress.mark;
+    m.mark = healed_mark_of_older_peer(progress);
     send(std::move(m));
   }
 }
@@ -22,11 +22,8 @@ void Raft::handle_heartbeat(const Message& m) {
   DRUMLIN_CHECK(role_ != Role::kLeader);  // two leaders of one term
   if (role_ != Role::kFollower) become_follower(term_, m.from);
   leader_ = m.from;
-  election_elapsed_ = 0;
-  if (m.mark != 0 && m.mark == damage_.mark) output().healed = m.mark;
-  // What it has acknowledged is equal, but for what it has lost since: then only what was compared is.
-  const LogIndex equal = damage_.mark == 0 ? log_.last_index() : verified_;
-  advance_commit(std::min(m.commit, equal));
+  election_elapsed_ = leaderless_timeouts_ = 0;
+  advance_commit(std::min(m.commit, log_.last_index()));
   Message reply;
   reply.type = MessageType::kHeartbeatReply;
   reply.to = m.from;
@@ -37,7 +34,7 @@ void Raft::handle_heartbeat(const Message& m) {
 void Raft::handle_heartbeat_reply(const Message& m) {
   Progress& progress = progress_.at(m.from);
   progress.recently_active = true;
-  note_mark(m, progress);
+  note_losses(m, progress);
   progress.round = std::max(progress.round, m.round);
   end_read_round();
   // An append or its answer may have been lost: a probe is sent again, a window is looked into.

@@ -20,8 +20,8 @@ bool Raft::alone() const {
 }
 
 // A voter whose demotion may not be committed can have the only log that is able to win.
-bool Raft::may_campaign() const {
-  if (members().votes(config_.self) || blocks_elections()) return true;
+bool Raft::may_be_voter() const {
+  if (members().votes(config_.self)) return true;
   return members_index() > commit_ && members_at(members_index() - 1).votes(config_.self);
 }
 
@@ -63,7 +63,7 @@ void Raft::forget_log(const Damage& damage) {
   reset_log(LogIndex(), Term(), std::optional(members()));
   commit_ = applied_ = LogIndex();
   state_lost_ = true;
-  damage_ = damage;
+  set_damage(damage);
 }
 
 Status Raft::may_change_members() const {
@@ -134,14 +134,10 @@ void Raft::continue_change() {
   if (members().joint()) {
     if (log_.term_at(commit_) == term_) append_membership(members().leaving());
   } else if (!members().votes(config_.self) && transferee_ == NodeId()) {
-    // Damaged voters can commit, but may be unable to elect a successor until they are healed.
-    const auto can_elect = [this](NodeId voter) {
-      return progress_.at(voter).mark == 0 && progress_.at(voter).match >= commit_;
+    const auto can_succeed = [this](NodeId voter) {
+      return progress_.at(voter).sound && progress_.at(voter).match >= commit_;
     };
-    const auto can_succeed = [&](NodeId voter) {
-      return can_elect(voter) && progress_.at(voter).sound;
-    };
-    if (log_.term_at(commit_) != term_ || !members().has_quorum(can_elect)) return;
+    if (log_.term_at(commit_) != term_) return;
     if (resigning_ || std::ranges::any_of(members().voters, can_succeed)) resign();
   }
 }

@@ -47,6 +47,7 @@ void Raft::truncate_from(LogIndex first) {
   probe("raft.conflict_truncated");
   if (!pending_.empty() && pending_.back().last >= first) probe("raft.pending_append_cut");
   log_.truncate_from(first);
+  led_term_ = Term();
   const LogIndex kept = first - 1;
   durable_ = std::min(durable_, kept);
   verified_ = std::min(verified_, kept);
@@ -63,9 +64,8 @@ void Raft::log_persisted(uint64_t append_id) {
   if (durable_ == before) return;
   log_.evict(std::min(applied_, durable_));
   has_output_ = true;  // more may be applied now
+  report_if_healed();
   if (role_ == Role::kLeader) {
-    // Every voter has granted: whatever is left of what was committed is in this log.
-    if (damage_.mark != 0 && log_.term_at(durable_) == term_) output().healed = damage_.mark;
     commit_by_majority();
     continue_change();
   } else if (leader_ != NodeId()) {
@@ -85,7 +85,7 @@ void Raft::handle_append(Message& m) {
   DRUMLIN_CHECK(role_ != Role::kLeader);  // two leaders of one term
   if (role_ != Role::kFollower) become_follower(term_, m.from);
   leader_ = m.from;
-  election_elapsed_ = 0;
+  election_elapsed_ = leaderless_timeouts_ = 0;
   if (!log_.matches(m.index, m.log_term) && m.index > commit_) {
     reject_append(m);
     return;
@@ -121,7 +121,7 @@ void Raft::reject_append(const Message& m) {
 void Raft::handle_append_reply(const Message& m) {
   Progress& progress = progress_.at(m.from);
   progress.recently_active = true;
-  note_mark(m, progress);
+  note_losses(m, progress);
   if (m.reject) {
     if (progress.state == Progress::State::kSnapshot) return;
     const bool stale = progress.state == Progress::State::kReplicate ? m.index <= progress.match
@@ -209,23 +209,9 @@ void Raft::send_check(NodeId to, const Progress& progress) {
   send(std::move(m));
 }
 
-// What the peer has acknowledged it may not have any more. An entry that is appended only now is not among what
-// it can have lost: once it has that one, in order, it has all before it.
-void Raft::note_mark(const Message& m, Progress& progress) {
-  if (m.mark != progress.mark) {
-    progress.mark = m.mark;
-    if (m.mark != 0) {
-      probe("raft.mark_learned");
-      progress.match = LogIndex();
-      if (progress.state != Progress::State::kSnapshot) {
-        progress.become_probe(log_.last_index() + 1);
-      }
-      append_own(EntryKind::kNoop, Blob());
-      progress.heal = log_.last_index();
-      for (const auto& [peer, unused] : progress_)
-        send_appends(peer);
-    }
-  }
+void Raft::note_losses(const Message& m, Progress& progress) {
+  restore_older_peer(m, progress);
+  progress.mark = m.mark;
   if (m.needs_snapshot && !state_lost_ && !progress.sending_state &&
       progress.state != Progress::State::kSnapshot) {
     probe("raft.state_wanted");
@@ -282,6 +268,7 @@ void Raft::drop_handed_out(LogIndex last) {
 void Raft::reset_log(LogIndex index, Term term, const std::optional<Membership>& members) {
   drop_handed_out(log_.last_index());
   log_.reset(index, term, members);
+  led_term_ = Term();
   // A campaign of ours was among members that we no longer have.
   if (role_ != Role::kFollower) become_follower(term_, NodeId());
   durable_ = index;
@@ -308,6 +295,7 @@ bool Raft::install_snapshot(LogIndex index, Term term, const std::optional<Membe
   }
   applied_ = index;
   advance_commit(index);
+  report_if_healed();
   if (role_ != Role::kLeader && leader_ != NodeId()) acknowledge();
   return true;
 }

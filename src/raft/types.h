@@ -7,6 +7,7 @@
 
 #include "base/blob.h"
 #include "base/strong_id.h"
+#include "raft/damage.h"
 
 namespace drumlin::raft {
 
@@ -31,18 +32,6 @@ struct HardState {
   Term term;
   NodeId vote;  // in `term`; 0: none
   bool operator==(const HardState&) const = default;
-};
-
-// What a replica's disk has lost of what it may have made promises with. The replica takes entries and votes
-// on, but see Raft: others must not count on it as on one that remembers.
-struct Damage {
-  uint64_t mark = 0;  // names this loss; 0: nothing was lost
-  // Entries that were durable are gone. If not, it is only not known that none are (a torn tail).
-  bool certain = false;
-  // The last entry that it had, if that is known: what it votes by. Else 0.
-  Term known_term;
-  LogIndex known_index;
-  bool operator==(const Damage&) const = default;
 };
 
 enum class Role : uint8_t { kFollower, kPreCandidate, kCandidate, kLeader };
@@ -71,13 +60,19 @@ struct Message {
   LogIndex hint_index;  // the receiver's last entry that may be equal...
   Term hint_term;       // ...and its term
   uint64_t round = 0;   // of read confirmation
-  // Answers: the sender's Damage::mark; of a vote only if the vote is not worth a whole one. Heartbeat: the mark
-  // of the receiver that has got back all that it can have lost.
+  // Answers: the sender's Damage::mark; of a vote only if it is doubtful. Heartbeat: see
+  // older_peers.cpp.
   uint64_t mark = 0;
   bool needs_snapshot = false;  // answers to leaders: the sender has a log, but its state is lost
   bool can_lead = false;  // answers to leaders: the sender would accept a transfer of leadership
-  bool transfer = false;  // vote requests: the leader has asked for this election
+  // Vote requests: the leader has asked for this election. Rejected appends: the sender has left
+  // the leader's term only because of its damage, and asks for one.
+  bool transfer = false;
+  bool has_whole_term = false;          // vote requests: the sender has every entry of `log_term`
+  bool from_older_peer = false;         // its release has no bounds: see older_peers.cpp
+  LossKind loss = LossKind::kPossible;  // doubtful grants
   std::vector<Entry> entries;
+  std::vector<NodeId> witnesses = {};  // grants: as Raft::Config::witnesses
 };
 
 std::string to_string(Role role);

@@ -50,6 +50,8 @@ class ClusterView {
   // The highest feature level that another node serves; nothing if it has not said so since it
   // started.
   virtual std::optional<uint32_t> level_of(NodeId /*node*/) const { return std::nullopt; }
+  // As raft::Raft::Config::witnesses.
+  virtual raft::Nodes witnesses_of(GroupId /*group*/) const { return {}; }
   // The highest boot counter of the node that is known here.
   virtual uint64_t newest_boot(NodeId /*node*/) const { return 0; }
 

@@ -350,6 +350,7 @@ void Group::take_output(std::vector<raft::Message>& out) {
     reported_commit_ = core_->commit();
     finish_reads(output);
     if (output.healed != 0) life_.heal(output.healed);
+    if (!output.passed_over.empty()) life_.report_full_election(output.passed_over);
   }
   count_uncommitted();
 }

@@ -28,6 +28,10 @@ struct RaftMessage {
   needsSnapshot @12 :Bool;
   canLead @13 :Bool;           # only a node that has set this gets the type kTimeoutNow
   transfer @14 :Bool;
+  usesBounds @15 :Bool;        # not in releases up to 0.2.0: see raft/older_peers.cpp
+  hasWholeTerm @16 :Bool;
+  loss @17 :UInt8;             # raft::LossKind
+  witnesses @18 :List(UInt64);
 }
 
 # Everything that one turn of a node's reactor has for one peer on one lane: the messages of many

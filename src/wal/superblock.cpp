@@ -1,12 +1,13 @@
 // The payload, after the copy's header: 16 bytes cluster id, u64 node, u64 incarnation, u64 boot
 // counter, u8 clean, u8 admitted, then with u32 lengths: boot id, kv engine, shard table, outdated; u32
 // number of runs and u64 each; u32 number of peers and for each, ascending, u64 node and the five u64 of
-// LastSeen; u32 number of losses and for each, ascending, u32 group, u64 mark, u8 certain, u64 known term,
+// LastSeen; u32 number of losses and for each, ascending, u32 group, u64 mark, u8 cause, u64 known term,
 // u64 known index, with u32 length: where; u8 kv damaged; u8 loose. In version 3 also: u32 number of retired
 // disks and for each, by node, u64 node, u64 incarnation, u64 boot; then u8 others lack.
 #include "wal/superblock.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -68,7 +69,7 @@ Payload encode_payload(const Superblock& s) {
   for (const auto& [group, loss] : s.losses) {
     out.u32(static_cast<uint32_t>(group.value()));
     out.u64(loss.mark);
-    out.u8(loss.certain ? 1 : 0);
+    out.u8(static_cast<uint8_t>(loss.cause));
     out.u64(loss.known_term.value());
     out.u64(loss.known_index.value());
     out.bytes(loss.where);
@@ -125,10 +126,13 @@ Result<Superblock> decode_payload(uint32_t version, std::string_view bytes) {
     const GroupId group(in.u32());
     Loss& loss = s.losses[group];
     loss.mark = in.u64();
-    loss.certain = in.u8() != 0;
+    loss.cause = static_cast<Loss::Cause>(in.u8());
+    if (loss.cause > Loss::Cause::kGivenUp) loss.cause = Loss::Cause::kHole;
     loss.known_term = Term(in.u64());
     loss.known_index = LogIndex(in.u64());
     loss.where = in.bytes();
+    if (loss.where == Loss::kNewDiskText) loss.cause = Loss::Cause::kNewDisk;
+    if (loss.where == Loss::kSetAsideText) loss.cause = Loss::Cause::kSetAside;
   }
   s.kv_damaged = in.u8() != 0;
   s.loose = in.u8() != 0;
@@ -235,6 +239,23 @@ Result<SuperblockCopy> choose(const Copies& copies) {
 
 }  // namespace
 
+void Superblock::add_loss(GroupId group, Loss next) {
+  const auto [found, is_first] = losses.try_emplace(group, next);
+  if (is_first) return;
+  Loss& loss = found->second;
+  loss.mark = next.mark;
+  // The end of the log is known only if it was known both times.
+  const bool known = loss.known_index != LogIndex() && next.known_index != LogIndex();
+  std::tie(loss.known_term, loss.known_index) =
+      known ? std::max(std::pair(loss.known_term, loss.known_index),
+                       std::pair(next.known_term, next.known_index))
+            : std::pair(Term(), LogIndex());
+  // Only an operator ends kSetAside, and a torn tail makes no other loss less certain.
+  if (loss.cause == Loss::Cause::kSetAside || next.cause == Loss::Cause::kTornTail) return;
+  loss.cause = next.cause;
+  loss.where = std::move(next.where);
+}
+
 Result<Superblock> SuperblockStore::decode(std::string_view file) {
   DRUMLIN_ASSIGN(const SuperblockCopy chosen, choose(copies_in(file)));
   return decode_payload(chosen.version, chosen.payload);
@@ -271,8 +292,9 @@ Status explain_superblock(std::string_view bytes, const Lines& line) {
          ", after " + std::to_string(seen.votes) + " votes and terms");
   }
   for (const auto& [group, loss] : s.losses) {
-    line("  group " + group.to_string() + (loss.certain ? " has lost" : " may have lost") +
-         " entries (" + loss.where + "), mark " + std::to_string(loss.mark) +
+    line("  group " + group.to_string() +
+         (loss.cause != Loss::Cause::kTornTail ? " has lost" : " may have lost") + " entries (" +
+         loss.where + "), mark " + std::to_string(loss.mark) +
          (loss.known_index == LogIndex()
               ? ""
               : ": its log ended with entry " + loss.known_index.to_string()));

@@ -24,9 +24,22 @@ namespace drumlin::wal {
 
 // Entries of a group's log that this disk has lost, or may have: see raft::Damage.
 struct Loss {
+  // The numbers are stored. Releases up to 0.2.0 read all but 0 as kHole, and know kNewDisk and
+  // kSetAside by the two texts below in `where`.
+  enum class Cause : uint8_t {
+    kTornTail = 0,
+    kHole = 1,
+    kNewDisk = 2,
+    kSetAside = 3,  // nothing is lost here, but the copy takes no part
+    kGivenUp = 4,   // by an operator, after it was set aside
+  };
+  static constexpr const char* kNewDiskText = "the node's disk was replaced";
+  static constexpr const char* kSetAsideText =
+      "its copy is set aside: the leader contradicts committed entries";
+
   uint64_t mark = 0;
-  bool certain = false;
-  Term known_term;
+  Cause cause = Cause::kTornTail;
+  Term known_term;  // these two are the bound
   LogIndex known_index;
   std::string where;  // for people: file and offset
   bool operator==(const Loss&) const = default;
@@ -80,6 +93,12 @@ struct Superblock {
   // version 4.
   std::string enrollment;
   bool operator==(const Superblock&) const = default;
+
+  bool has_loss(GroupId group, Loss::Cause cause) const {
+    return losses.contains(group) && losses.at(group).cause == cause;
+  }
+  // Combines it with the group's earlier loss.
+  void add_loss(GroupId group, Loss next);
 };
 
 class SuperblockStore {

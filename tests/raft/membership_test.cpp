@@ -35,20 +35,6 @@ TEST(Membership, QuorumsOfConsecutiveStatesIntersect) {
   }
 }
 
-TEST(Membership, ForgetfulVotesCountOnlyInAHalfThatGrantsEntirely) {
-  const Membership joint{nodes_of(0b11100), nodes_of(0b00111), {}};
-  Votes votes;
-  votes.record(NodeId(1), Votes::Vote::kYes);
-  votes.record(NodeId(3), Votes::Vote::kYes);
-  votes.record(NodeId(4), Votes::Vote::kForgetful);
-  EXPECT_EQ(joint.tally(votes), Tally::kPending);
-  Votes refused = votes;
-  refused.record(NodeId(5), Votes::Vote::kNo);
-  EXPECT_EQ(joint.tally(refused), Tally::kLost);
-  votes.record(NodeId(5), Votes::Vote::kForgetful);
-  EXPECT_EQ(joint.tally(votes), Tally::kWon);
-}
-
 TEST(Membership, DecodesOnlyValidStatesInTheirOwnEncoding) {
   const Membership joint{nodes_of(0b1110), nodes_of(0b0111), nodes_of(0b10000)};
   const std::string bytes = joint.encode();

@@ -169,7 +169,8 @@ TEST_F(ReplicaSetTest, AfterTwoLossesTheLaterEndOfTheLogCounts) {
     before_open = [&](RecoveredLogs& logs) {
       storage->meanwhile(0s, [&] {
         const auto record_loss = [&](wal::Superblock& block) {
-          block.losses[GroupId(0)] = {1, true, Term(1), LogIndex(first_end), "wal/x"};
+          block.losses[GroupId(0)] = {1, wal::Loss::Cause::kHole, Term(1), LogIndex(first_end),
+                                      "wal/x"};
         };
         ASSERT_TRUE(storage->superblock().change(record_loss).ok());
       });

@@ -87,7 +87,7 @@ TEST(Format, SuperblockFile) {
   s.outdated = "no";
   s.runs = {11, 12};
   s.peers = {{NodeId(3), {6, 7, 8, 9, 10}}, {NodeId(1), {4, 1, 2, 3, 5}}};
-  s.losses = {{GroupId(7), {9, true, Term(3), LogIndex(44), "wal at 8"}}};
+  s.losses = {{GroupId(7), {9, Loss::Cause::kHole, Term(3), LogIndex(44), "wal at 8"}}};
   Machine machine;
   ASSERT_TRUE(machine.run([&] {
     auto store = SuperblockStore::format(machine, machine.observer(), {});

@@ -38,6 +38,10 @@ bool holds(const std::vector<Entry>& log, LogIndex index, Term term) {
   return index.value() <= log.size() && log[index.value() - 1].term == term;
 }
 
+LogEnd end_of(const std::vector<Entry>& log) {
+  return log.empty() ? LogEnd() : LogEnd(log.back().term, log.back().index);
+}
+
 Entry noop(uint64_t index, uint64_t term) {
   return Entry{Term(term), LogIndex(index), EntryKind::kNoop, Blob()};
 }
@@ -67,7 +71,7 @@ Cluster::Cluster(Options options) : options_(std::move(options)) {
     if (i <= fewest_voters_) founders_.voters.emplace(i);
   }
   for (const NodeId id : ids_) {
-    nodes_[id];
+    nodes_[id].disk.witnesses = founders_.voters;
     restart(id);
   }
   events_.clear();
@@ -81,36 +85,63 @@ void Cluster::watch(Watcher& watcher) {
   }
 }
 
-void Cluster::lose(NodeId id, size_t keep, bool certain, bool known) {
+void Cluster::lose(NodeId id, size_t keep, LossKind kind, bool known) {
   Node& node = nodes_.at(id);
   Disk& disk = node.disk;
   DRUMLIN_CHECK(!node.raft);
   DRUMLIN_CHECK_LE(keep, disk.log.size());
   DRUMLIN_CHECK_GE(keep, disk.applied.value());  // else nothing is lost
-  disk.damage = Damage{node.starts + 1, certain, {}, {}};
-  if (known) {
-    disk.damage.known_term = disk.log.back().term;
-    disk.damage.known_index = disk.log.back().index;
-  }
+  const Damage before = disk.damage;
+  disk.damage = Damage{node.starts + 1, kind == LossKind::kPossible ? before.kind : kind, {}, {}};
+  if (known && (before.mark == 0 || before.index != LogIndex()))
+    std::tie(disk.damage.term, disk.damage.index) = std::max(before.bound(), end_of(disk.log));
+  for (size_t i = keep; i < disk.log.size(); ++i)
+    (kind == LossKind::kCertain ? disk.in_holes : disk.passable).push_back(disk.log[i]);
   disk.log.resize(keep);
   begin_after(disk, disk.start);
-  std::erase_if(network_, [&](const Message& m) { return m.from == id; });
   cause([&] {
     return id.to_string() + " has lost all after " + std::to_string(keep) + ": mark " +
            std::to_string(disk.damage.mark);
   });
 }
 
-void Cluster::rot(NodeId id, size_t last, bool certain, bool known) {
+void Cluster::rot(NodeId id, size_t last, LossKind kind, bool known) {
   const Disk& disk = nodes_.at(id).disk;
   const size_t kept =
       std::max<size_t>(disk.applied.value(), disk.log.size() - std::min(last, disk.log.size()));
-  const bool fatal = std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
-    const Disk& other = entry.second.disk;
-    return other.damage.mark != 0 || (other.state_lost && other.start != LogIndex());
+  const bool loses = kept < disk.log.size() || kind == LossKind::kPossible;
+  if (loses && !is_up(id) && !needs_other_logs()) lose(id, kept, kind, known);
+}
+
+bool Cluster::needs_other_logs() const {
+  return std::ranges::any_of(nodes_, [](const auto& each) {
+    return each.second.disk.state_lost && each.second.disk.start != LogIndex();
   });
-  if (is_up(id) || fatal || fewest_voters_ < 3 || kept == disk.log.size()) return;
-  lose(id, kept, certain, known);
+}
+
+// The new disk gets the registry from the others. The enumeration also takes its term from them.
+void Cluster::wipe(NodeId id) {
+  if (is_up(id) || needs_other_logs()) return;
+  Disk& disk = nodes_.at(id).disk;
+  disk.applied = disk.start = LogIndex();
+  disk.state_lost = false;
+  for (const auto& [other, node] : nodes_)
+    disk.witnesses.merge(Nodes(node.disk.witnesses));
+  disk.passable.insert(disk.passable.end(), disk.in_holes.begin(), disk.in_holes.end());
+  lose(id, 0, LossKind::kAccepted, /*known=*/false);
+}
+
+void Cluster::accept_loss(NodeId id) {
+  LogEnd newest;
+  for (const auto& [other, node] : nodes_) {
+    if (node.raft) newest = std::max(newest, end_of(node.disk.log));
+  }
+  request(id, "accepts its loss", [&](Raft& r) {
+    has_accepted_loss_ = true;
+    r.accept_loss(newest);
+    nodes_.at(id).disk.damage = r.damage();
+    return Status();
+  });
 }
 
 void Cluster::forget_state(NodeId id) {
@@ -206,6 +237,7 @@ void Cluster::restart(NodeId id) {
   config.self = id;
   config.voters.assign(founders_.voters.begin(), founders_.voters.end());
   config.rng = Rng(id.value() * 1000 + node.starts++);
+  config.witnesses = [&disk = node.disk] { return disk.witnesses; };
   Log log(options_.cache_bytes);
   if (node.disk.start != LogIndex()) {
     log.restore_start(node.disk.start, node.disk.log[node.disk.start.value() - 1].term,
@@ -219,6 +251,7 @@ void Cluster::restart(NodeId id) {
   });
   node.raft = std::make_unique<Raft>(std::move(config), node.disk.state, std::move(log),
                                      node.disk.applied, node.disk.damage);
+  node.disk.damage = node.raft->damage();
   if (node.disk.state_lost) node.raft->set_state_lost(true);
   if (node.stalled) node.raft->set_disk_stalled(true);
   tell([&](Watcher& w) { w.restarted(id); });
@@ -278,12 +311,12 @@ void Cluster::remove_learner(NodeId id, NodeId learner) {
 }
 
 void Cluster::change_voters(NodeId id, const Nodes& voters) {
-  const bool lacks = std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
-    return entry.second.disk.state_lost || entry.second.disk.damage.mark != 0;
-  });
+  const bool lacks = std::any_of(nodes_.begin(), nodes_.end(),
+                                 [](const auto& entry) { return entry.second.disk.state_lost; });
   if (lacks && !voters.empty() && voters.size() < 3) return;
   request(id, "changes the voters", [&](Raft& r) {
     Status status = r.change_voters(voters);
+    if (status.ok()) nodes_.at(id).disk.witnesses.insert(voters.begin(), voters.end());
     if (status.ok()) fewest_voters_ = std::min(fewest_voters_, voters.size());
     return status;
   });
@@ -562,6 +595,8 @@ void Cluster::describe(const Node& node, const Output& output) {
     line("read " + std::to_string(r.id) + " at " + r.index.to_string());
   for (const uint64_t r : output.reads_failed)
     line("read " + std::to_string(r) + " fails");
+  for (const NodeId damaged : output.passed_over)
+    line("passes over the loss of " + damaged.to_string());
   if (output.healed != 0) line("healed of mark " + std::to_string(output.healed));
 }
 
@@ -571,7 +606,10 @@ void Cluster::take(NodeId id, Output output) {
   tell([&](Watcher& w) { w.output(id, output); });
 
   if (output.healed != 0) {
-    if (node.disk.damage.mark == output.healed) node.disk.damage = {};
+    if (node.disk.damage.mark == output.healed) {
+      node.disk.damage = {};
+      node.disk.passable = node.disk.in_holes = {};
+    }
     node.raft->mark_cleared(output.healed);
   }
   if (output.hard_state) node.disk.states_under_way.push_back(*output.hard_state);

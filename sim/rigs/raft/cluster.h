@@ -43,6 +43,7 @@ void require(bool holds, const Parts&... parts) {
 // Replaces the suffix of `log` from the first entry's index on, as a write-ahead log does.
 void write_to(std::vector<Entry>& log, const std::vector<Entry>& entries);
 bool holds(const std::vector<Entry>& log, LogIndex index, Term term);  // true for index 0
+LogEnd end_of(const std::vector<Entry>& log);
 Entry noop(uint64_t index, uint64_t term);
 std::string show(const std::vector<Entry>& entries);  // "3@1 4@2"
 
@@ -52,6 +53,9 @@ struct Disk {
   std::vector<Entry> log;      // what the records amount to
   LogIndex applied;
   Damage damage;
+  Nodes witnesses;  // stands for the registry: only the leader that promotes a node learns of it
+  std::vector<Entry> passable;  // lost in a way that a full election may pass over
+  std::vector<Entry> in_holes;
   // `records` begin after this entry; `log` still has what was cut off, for comparisons.
   LogIndex start;
   bool state_lost = false;  // of the state machine: nothing is applied until a snapshot has come
@@ -113,7 +117,7 @@ class Cluster {
   void transfer(NodeId id, NodeId to);
   void add_learner(NodeId id, NodeId learner);
   void remove_learner(NodeId id, NodeId learner);
-  // Nothing happens if fewer than three would vote while a replica lacks what it has lost.
+  // Nothing happens if fewer than three would vote while a replica lacks its state.
   void change_voters(NodeId id, const Nodes& voters);
   bool persist_state(NodeId id);  // the oldest under way; false: there is none
   bool persist_log(NodeId id);    // likewise
@@ -122,13 +126,16 @@ class Cluster {
   // Of what was under way, the oldest `states` and `appends` reach the disk. A last append may be
   // cut short: only `part` of its entries if that is not 0.
   void crash(NodeId id, size_t states = 0, size_t appends = 0, size_t part = 0);
-  // The disk of a node that is down has lost all entries after `keep`, and knows it: see Damage. What it has
-  // said before does not arrive any more.
-  void lose(NodeId id, size_t keep, bool certain, bool known);
+  // The disk of a node that is down has lost all entries after `keep`, and knows it: see Damage.
+  void lose(NodeId id, size_t keep, LossKind kind, bool known);
   // The same for its newest `last` entries, as far as they are not applied. Nothing happens if the
-  // node runs, or if the cluster would not survive this: another replica has lost entries, or its
-  // state and the beginning of its log; or fewer than three have voted at some time.
-  void rot(NodeId id, size_t last, bool certain, bool known);
+  // node runs, or a replica has lost its state and the beginning of its log, which needs salvage.
+  void rot(NodeId id, size_t last, LossKind kind, bool known);
+  // The same for its whole log and state: an operator has replaced the disk.
+  void wipe(NodeId id);
+  // An operator gives up what no running replica has.
+  void accept_loss(NodeId id);
+  bool has_accepted_loss() const { return has_accepted_loss_; }
   void restart(NodeId id);
   // The state machine has lost its state. Nothing happens if the cluster would not survive this: another
   // replica has lost its state, or has lost entries while this log was cut.
@@ -176,6 +183,7 @@ class Cluster {
   Raft& raft(NodeId id) { return *nodes_.at(id).raft; }
   std::vector<Message>::iterator find(NodeId from, NodeId to, size_t which);
   void request(NodeId id, const std::string& what, const std::function<Status(Raft&)>& call);
+  bool needs_other_logs() const;
   bool finish_disk(NodeId id);
   static void begin_after(Disk& disk, LogIndex index);
   void install(NodeId id, const Disk& from, LogIndex index);
@@ -204,6 +212,7 @@ class Cluster {
   std::vector<NodeId> ids_;
   Membership founders_;
   size_t fewest_voters_ = 0;  // of all memberships so far
+  bool has_accepted_loss_ = false;
   std::map<NodeId, Node> nodes_;
   std::vector<Message> network_;  // in the order sent
   std::set<std::pair<NodeId, NodeId>> cuts_;

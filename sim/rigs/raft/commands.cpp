@@ -157,14 +157,14 @@ void lose(Cluster& cluster, Words& words) {
   if (cluster.is_up(id) || keep < disk.applied.value() || keep > disk.log.size())
     refuse("only a node that is down can lose entries, and only such as are not applied");
   const bool torn = words.take("torn");
-  cluster.lose(id, keep, !torn, words.take("known"));
+  cluster.lose(id, keep, torn ? LossKind::kPossible : LossKind::kCertain, words.take("known"));
 }
 
 void rot(Cluster& cluster, Words& words) {
   const NodeId id = words.node(cluster);
   const size_t last = words.option("last", 1);
   const bool torn = words.take("torn");
-  cluster.rot(id, last, !torn, words.take("known"));
+  cluster.rot(id, last, torn ? LossKind::kPossible : LossKind::kCertain, words.take("known"));
 }
 
 void deliver(Cluster& cluster, Words& words) {
@@ -253,6 +253,8 @@ const std::map<std::string, Handler>& handlers() {
       {"restart", [](Cluster& c, Words& w) { c.restart(w.node(c)); }},
       {"forget-state", [](Cluster& c, Words& w) { c.forget_state(w.node(c)); }},
       {"rot", rot},
+      {"wipe", [](Cluster& c, Words& w) { c.wipe(w.node(c)); }},
+      {"accept-loss", [](Cluster& c, Words& w) { c.accept_loss(w.node(c)); }},
       {"compact",
        [](Cluster& c, Words& w) {
          const NodeId id = w.node(c);

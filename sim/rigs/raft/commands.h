@@ -16,8 +16,9 @@
 //                               append only the first `part` entries
 //   lose N keep=K [torn] [known]   a node that is down has lost its entries after the K-th. torn: or so it
 //                               may be; known: it knows what its last one was
-//   rot N last=K [torn] [known] the same for its last K entries that are not applied, if the cluster can
-//                               survive that
+//   rot N last=K [torn] [known] the same for its last K entries that are not applied
+//   wipe N                      a node that is down gets an empty disk
+//   accept-loss N               an operator gives up what N has lost and no running replica has
 //   forget-state N              its state machine has lost its state, if the cluster can survive that
 //   compact N K                 its log begins after entry K, or after the last applied one before that
 //   snapshot N [fail]           the oldest snapshot that it wants to send arrives, or does not

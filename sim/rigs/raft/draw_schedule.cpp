@@ -126,8 +126,9 @@ std::string draw_command(Rng& rng, const Profile& profile, uint64_t nodes, size_
     case Kind::kSend:
       return "send " + link + below(" after=", 8) + below(" count=", 5);
     case Kind::kRot:
+      if (n >= 200) return "wipe " + a;
       // The last entry of a torn log is never known.
-      return "rot " + a + " last=" + std::to_string(1 + n % 4) +
+      return "rot " + a + " last=" + std::to_string(n % 5) +
              (coin     ? " torn"
               : rarely ? " known"
                        : "");
@@ -184,8 +185,10 @@ void draw_loss(Rng& rng, uint64_t nodes, Schedule& out) {
     if (std::to_string(id) != loser) out.push_back("deliver " + std::to_string(id) + "->" + loser);
   }
   constexpr std::array kHow = {"", " torn", " known"};
-  out.insert(out.end(), {"persist " + loser, "crash " + loser,
-                         "rot " + loser + " last=4" + rng.pick(kHow), "restart " + loser, "heal"});
+  const std::string loss =
+      rng.chance(1, 4) ? "wipe " + loser : "rot " + loser + " last=4" + rng.pick(kHow);
+  out.insert(out.end(), {"persist " + loser, "deliver " + loser + "->leader", "persist leader",
+                         "crash " + loser, loss, "restart " + loser, "heal"});
   const std::string candidate = rng.chance(2, 3) ? straggler : loser;
   out.push_back("elect " + candidate + any_voters(rng, nodes));
 }
@@ -243,13 +246,12 @@ void draw_snapshot(Rng& rng, uint64_t nodes, Schedule& out) {
 }  // namespace
 
 Schedule draw_schedule(Rng rng) {
-  constexpr std::array<uint64_t, 7> kNodes = {1, 3, 3, 3, 3, 4, 5};
+  constexpr std::array<uint64_t, 8> kNodes = {1, 2, 3, 3, 3, 3, 4, 5};
   const uint64_t nodes = rng.pick(kNodes);
   const Profile& profile = rng.pick(kProfiles);
   Schedule out = {cluster_line(rng, nodes)};
   const bool changes = nodes > 1 && rng.chance(1, 3);
-  // Losses of data are left out once fewer than three have voted.
-  const size_t fewest = rng.chance(1, 2) ? 1 : 3;
+  const size_t fewest = nodes < 3 || rng.chance(2, 3) ? 1 : 3;
   if (changes) out.front() += " founders=" + std::to_string(rng.between(fewest, nodes));
   const bool diverges = nodes > 1 && rng.chance(1, 2);
   const bool transfers = nodes > 1 && rng.chance(1, 2);

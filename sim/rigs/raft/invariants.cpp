@@ -16,6 +16,7 @@ Invariants::Invariants(Cluster& cluster) : cluster_(cluster) {
 }
 
 void Invariants::ticked(NodeId id) {
+  members_.ticked(id);
   if (cluster_.node(id).raft->transferee() == NodeId()) return;
   require(++seen_[id].transfer_ticks <= cluster_.options().knobs.election_ticks_min, id,
           " does not give its transfer up");
@@ -81,6 +82,9 @@ void Invariants::restarted(NodeId id) {
 }
 
 void Invariants::output(NodeId id, const Output& output) {
+  if (!output.passed_over.empty()) full_elections_.insert(cluster_.node(id).raft->term());
+  // First, because a leader that may lack entries would fail the other checks.
+  if (output.role_changed && cluster_.node(id).raft->role() == Role::kLeader) check_leader(id);
   for (const Output::Append& append : output.appends) {
     if (append.entries.empty()) continue;
     LogIndex& known = seen_[id].known;
@@ -122,15 +126,15 @@ void Invariants::promise(NodeId id, const Message& m) {
     case MessageType::kVote:
       require(state == HardState{m.term, id}, "said before the vote is durable: ", Line{m});
       check_vote(id, m.term, id);
-      require(!damage.certain, id, " has lost entries, and is a candidate: ", Line{m});
-      candidate_logs_[{id, m.term}] = {m.log_term, m.index};
+      candidate_logs_[{id, m.term}] =
+          m.has_whole_term ? end_of_term(m.log_term) : LogEnd(m.log_term, m.index);
       break;
     case MessageType::kVoteReply:
       if (m.reject) break;
       require(state == HardState{m.term, m.to}, "said before the vote is durable: ", Line{m});
       check_vote(id, m.term, m.to);
-      require(candidate_logs_[{m.to, m.term}] >= std::pair(damage.known_term, damage.known_index),
-              id, " votes for a log that lacks entries that it has lost: ", Line{m});
+      require((m.mark != 0 || candidate_logs_[{m.to, m.term}] >= damage.bound()), id,
+              " votes for a log that lacks entries that it has lost: ", Line{m});
       break;
     case MessageType::kAppend:
       check_entries(m);
@@ -305,16 +309,34 @@ void Invariants::check_leader(NodeId id) {
   const Raft& raft = *cluster_.node(id).raft;
   const auto [it, fresh] = leaders_.emplace(raft.term(), id);
   require(it->second == id, "term ", raft.term(), " has two leaders: ", it->second, " and ", id);
-  if (fresh) members_.elected(id);
+  if (fresh) members_.elected(id, full_elections_.contains(raft.term()));
   const HardState& state = cluster_.node(id).disk.state;
   require(state == HardState{raft.term(), id}, id, " leads without a durable vote for itself");
   for (LogIndex i(1); i.value() <= committed_.size(); ++i) {
     if (committed_in_[i.value() - 1] > raft.term()) break;  // of the past, without knowing
     const Term term = committed_[i.value() - 1].term;
     if (i < raft.log().start()) continue;
+    if (!raft.log().matches(i, term) && may_lack_entries(id)) throw PermittedLoss();
     require(raft.log().matches(i, term), id, " leads term ", raft.term(), " without ", i, "@",
             term);
   }
+}
+
+bool Invariants::may_lack_entries(NodeId leader) const {
+  if (cluster_.has_accepted_loss()) return true;
+  const Term term = cluster_.node(leader).raft->term();
+  const auto is_committed = [this](const Entry& entry) {
+    return holds(committed_, entry.index, entry.term);
+  };
+  const auto has_lost_one = [&](NodeId id) {
+    return std::ranges::any_of(cluster_.node(id).disk.passable, is_committed);
+  };
+  const auto has_granted = [&](NodeId id) {
+    const auto vote = votes_.find({id, term});
+    return id == leader || (vote != votes_.end() && vote->second == leader);
+  };
+  return full_elections_.contains(term) && std::ranges::any_of(cluster_.ids(), has_lost_one) &&
+         std::ranges::all_of(members_.committed().voters, has_granted);
 }
 
 void Invariants::check_progress(NodeId id) {

@@ -12,8 +12,11 @@
 //   reads                 at or beyond all that was committed when the read came, confirmed by a
 //                         majority since then; each answered once, and outstanding only at a leader
 //   disks                 only a follower has a disk whose writes hang
-//   losses                a replica that has lost entries is no candidate, and does not vote for a
-//                         log that ends before the end that it knows its own had
+//   losses                a replica that has lost entries doubts a log that ends before the end
+//                         that it knows its own had.
+//                         A leader lacks a committed entry only after an
+//                         operator's command, or after it has reported a full election in which it
+//                         had the newest log, and a torn tail or a replaced disk had taken one
 //   snapshots             a leader waits only for snapshots that are being sent
 //   transfers             only to a replica that has said that it is complete, once it has the whole
 //                         log; no proposal is taken meanwhile; over after an election timeout
@@ -31,6 +34,9 @@
 #include "sim/rigs/raft/membership_checker.h"
 
 namespace drumlin::raft::sim {
+
+// Committed entries are lost in one of the permitted ways. Raft promises nothing from then on.
+struct PermittedLoss : std::exception {};
 
 class Invariants : public Watcher {
  public:
@@ -81,6 +87,7 @@ class Invariants : public Watcher {
   void check_commit(NodeId id);
   void check_new_commit(NodeId id, LogIndex index, Term term);
   void check_leader(NodeId id);
+  bool may_lack_entries(NodeId leader) const;
   void check_progress(NodeId id);
   void confirm(NodeId id, uint64_t read, LogIndex index);
   Nodes disks_with(LogIndex index, Term term) const;
@@ -89,6 +96,7 @@ class Invariants : public Watcher {
   uint64_t step_ = 0;
   std::map<NodeId, Seen> seen_;
   std::map<Term, NodeId> leaders_;
+  std::set<Term> full_elections_;
   std::map<std::pair<NodeId, Term>, NodeId> votes_;
   std::map<std::pair<NodeId, Term>, std::pair<Term, LogIndex>> candidate_logs_;  // their ends
   std::map<std::pair<LogIndex, Term>, Known> entries_;

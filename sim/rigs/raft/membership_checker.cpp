@@ -32,7 +32,16 @@ bool MembershipChecker::is_quorum(NodeId id, const Nodes& nodes) const {
   return is_majority(members.voters, nodes) && is_majority(members.outgoing, nodes);
 }
 
+const Membership& MembershipChecker::committed() const {
+  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) {
+    if (holds(committed_, change->first.first, change->first.second)) return change->second;
+  }
+  return cluster_.founders();
+}
+
 void MembershipChecker::stepped(NodeId id, const Message& m) {
+  const bool from_leader = m.type == MessageType::kAppend || m.type == MessageType::kHeartbeat;
+  if (from_leader && m.term == cluster_.node(id).raft->term()) silent_ticks_[id] = 0;
   if (m.type == MessageType::kPreVote && cluster_.node(id).raft->leader() == NodeId())
     unanswered_ = m.from;
 }
@@ -73,28 +82,29 @@ void MembershipChecker::check_change(NodeId id, const Entry& entry, const Member
 
 void MembershipChecker::check_sent(NodeId id, const Message& m) {
   if (m.type == MessageType::kPreVoteReply) unanswered_ = NodeId();
-  const bool is_learner = newest(id).members.learners.contains(id);
-  if (m.type == MessageType::kPreVoteReply && m.reject && is_learner) refusing_learners_.insert(id);
   if (m.type == MessageType::kVoteReply && !m.reject) {
-    const Damage& damage = cluster_.node(id).disk.damage;
-    grants_[{m.to, m.term}][id] = damage.mark == 0 || damage.known_index != LogIndex();
+    bool& undoubted = grants_[{m.to, m.term}][id];
+    undoubted = undoubted || m.mark == 0;
   } else if (m.type == MessageType::kTimeoutNow) {
     require(newest(id).members.voters.contains(m.to), "not to a voter that stays: ", Line{m});
   } else if (m.type == MessageType::kPreVote) {
     const InForce now = newest(id);
     const bool demotion_is_open = now.index > cluster_.node(id).raft->commit() &&
                                   in_force(id, now.index - 1).members.votes(id);
-    const bool has_blocked = is_learner && refusing_learners_.contains(id);
-    require(now.members.votes(id) || demotion_is_open || has_blocked, id,
+    const bool has_waited =
+        silent_ticks_[id] > uint64_t{8} * cluster_.options().knobs.election_ticks_min;
+    require(now.members.votes(id) || demotion_is_open || has_waited, id,
             " campaigns, but is no voter");
   }
 }
 
-void MembershipChecker::elected(NodeId id) const {
+void MembershipChecker::elected(NodeId id, bool in_full) const {
   const Cluster::Node& node = cluster_.node(id);
   Nodes all = {id};
   Nodes remembering;
-  if (node.disk.damage.mark == 0) remembering.insert(id);
+  const LogIndex last = node.raft->last_index() - 1;  // without its first entry as leader
+  if (LogEnd(node.raft->log().term_at(last), last) >= node.disk.damage.bound())
+    remembering.insert(id);
   if (const auto grants = grants_.find({id, node.raft->term()}); grants != grants_.end()) {
     for (const auto& [voter, remembers] : grants->second) {
       all.insert(voter);
@@ -103,8 +113,9 @@ void MembershipChecker::elected(NodeId id) const {
   }
   const Membership& members = newest(id).members;
   for (const Nodes* half : {&members.voters, &members.outgoing}) {
-    require(is_majority(*half, remembering) || common(*half, all) == half->size(), id,
-            " leads term ", node.raft->term(), " with too few votes");
+    require(in_full ? common(*half, all) == half->size()
+                    : is_majority(*half, all) && 2 * common(*half, remembering) >= half->size(),
+            id, " leads term ", node.raft->term(), " with too few votes");
   }
 }
 
@@ -119,16 +130,11 @@ void MembershipChecker::settled(NodeId id) const {
   const bool demoted = !now.members.votes(id) && now.index <= raft.commit() &&
                        raft.log().matches(raft.commit(), raft.term());
   if (!demoted || raft.role() != Role::kLeader || raft.transferee() != NodeId()) return;
-  Nodes electors;
-  bool has_successor = false;
   for (const NodeId voter : now.members.voters) {
     const Progress& progress = raft.progress().at(voter);
-    if (progress.mark != 0 || progress.match < raft.commit()) continue;
-    electors.insert(voter);
-    has_successor = has_successor || progress.sound;
+    require(!progress.sound || progress.match < raft.commit(), id,
+            " stays leader after its demotion");
   }
-  require(!has_successor || !is_majority(now.members.voters, electors), id,
-          " stays leader after its demotion");
 }
 
 }  // namespace drumlin::raft::sim

@@ -4,9 +4,10 @@
 //   - a change is appended only after its predecessor and an entry of the leader's term are
 //     committed, and voters change only through a joint state;
 //   - only a learner that has said that it is complete is promoted;
-//   - a leader was elected in each half, by a majority that remembers its log, or by all;
-//   - only voters campaign, those that do not know their demotion to be committed, and learners
-//     that have refused a candidate;
+//   - a leader was elected in each half, by a majority that leaves no majority in doubt, or, in
+//     a full election, by all;
+//   - only voters campaign, those that do not know their demotion to be committed, and others
+//     after eight timeouts without a leader;
 //   - a replica without a leader answers any candidate, whatever its own log says about the two;
 //   - leadership is handed only to a voter that stays one, and a leader that is no voter does
 //     not stay once it has committed an entry.
@@ -31,10 +32,13 @@ class MembershipChecker {
   // Whether these nodes are a majority of each half of the members in the log of `id`.
   bool is_quorum(NodeId id, const Nodes& nodes) const;
 
+  const Membership& committed() const;
+  void ticked(NodeId id) { ++silent_ticks_[id]; }
+
   // These throw Violation. `incomplete`: the followers that have told `id` of a loss.
   void stepped(NodeId id, const Message& m);
   void output(NodeId id, const Output& output, const Nodes& incomplete);
-  void elected(NodeId id) const;
+  void elected(NodeId id, bool in_full) const;
   void settled(NodeId id) const;
 
  private:
@@ -51,9 +55,9 @@ class MembershipChecker {
   const Cluster& cluster_;
   const std::vector<Entry>& committed_;
   NodeId unanswered_;  // a candidate whose pre-vote must be answered in this step
-  Nodes refusing_learners_;
+  std::map<NodeId, uint64_t> silent_ticks_;  // since the last message of a leader
   std::map<std::pair<LogIndex, Term>, Membership> changes_;
-  // By candidate and term: the voters that have granted, and whether they remember their logs.
+  // By candidate and term: the voters that have granted, and whether without a doubt.
   std::map<std::pair<NodeId, Term>, std::map<NodeId, bool>> grants_;
 };
 

@@ -24,8 +24,8 @@ bool changes_members(const std::string& command) {
 // The model has fixed members, no disks that lose data or hang, and no truncated logs.
 bool beyond_the_model(const std::string& command) {
   if (changes_members(command)) return true;
-  constexpr std::array<std::string_view, 6> kWords = {"rot ",     "lose ",     "forget-state ",
-                                                      "compact ", "snapshot ", "stall "};
+  constexpr std::array<std::string_view, 8> kWords = {
+      "wipe ", "accept-loss ", "rot ", "lose ", "forget-state ", "compact ", "snapshot ", "stall "};
   return std::any_of(kWords.begin(), kWords.end(), [&](std::string_view word) {
     return std::string_view(command).starts_with(word);
   });
@@ -61,6 +61,7 @@ class Play {
     }
     // Earlier vote requests are still in flight, and may depose a leader that all follow.
     command("stabilize");
+    if (!reaches_order()) call_operator();
     await_order();
     serve();
     let_all_vote();
@@ -85,8 +86,22 @@ class Play {
     if (listener_.event && !text.empty()) listener_.event(text);
   }
 
-  void await_order() {
-    constexpr int kTicks = 400;
+  // Only if the newest log names voters of which a majority has certainly lost entries.
+  void call_operator() {
+    const auto is_lost = [this](const Nodes& half) {
+      const auto lost = std::ranges::count_if(
+          half, [this](NodeId id) { return cluster_.node(id).disk.damage.certain(); });
+      return 2 * static_cast<size_t>(lost) > half.size();
+    };
+    const auto end = [this](NodeId id) { return end_of(cluster_.node(id).disk.log); };
+    const Membership& members =
+        cluster_.node(std::ranges::max(cluster_.ids(), {}, end)).raft->members();
+    if (!is_lost(members.voters) && !is_lost(members.outgoing)) return;
+    for (const NodeId id : cluster_.ids())
+      command("accept-loss " + id.to_string());
+  }
+  static constexpr int kTicks = 400;
+  bool reaches_order() {
     for (int i = 0; i < kTicks && !in_order(); ++i) {
       for (const NodeId id : cluster_.ids()) {
         cluster_.tick(id);
@@ -94,7 +109,10 @@ class Play {
       }
       command("stabilize");
     }
-    if (!in_order()) {
+    return in_order();
+  }
+  void await_order() {
+    if (!reaches_order()) {
       throw NoProgress("no leader whose log all have, " + std::to_string(kTicks) +
                        " ticks after the last fault");
     }
@@ -197,6 +215,9 @@ std::optional<Failure> play(const Schedule& schedule, Totals& totals,
     totals.commands += schedule.size();
     totals.committed += run.committed();
     totals.reads += run.reads();
+    return std::nullopt;
+  } catch (const PermittedLoss&) {
+    totals.commands += at;
     return std::nullopt;
   } catch (const NoProgress& failure) {
     return Failure{true, at, failure.what()};

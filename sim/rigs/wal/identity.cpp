@@ -18,7 +18,9 @@ void change(wal::Superblock& block, const IdentityUser::Edit& edit) {
   block.kv_damaged = n % 7 == 0;
   block.outdated = n % 8 == 0 ? std::to_string(n) : "";
   if (n % 3 == 1) block.peers[NodeId(n % 4)] = {n, n + 1, n + 2, n + 3, n + 4};
-  if (n % 4 == 1) block.losses[GroupId(n % 5)] = {n, n % 8 == 1, Term(n), LogIndex(n), "there"};
+  if (n % 4 == 1)
+    block.losses[GroupId(n % 5)] = {n, static_cast<wal::Loss::Cause>(n % 5), Term(n), LogIndex(n),
+                                    "there"};
   if (n % 6 == 2) block.retired[NodeId(n % 3)].push_back({n, n + 1});
   if (n % 12 == 0) block.retired.clear();
   block.others_lack = !block.retired.empty() && n % 2 == 1;

@@ -65,8 +65,13 @@ raft::Membership members_of(const Facts& facts, uint32_t shard) {
   return {facts.registry->shards[shard].voters, {}, {}};
 }
 
+// After a loss of entries, any holder of a moving shard may be a voter, and elections need it.
 placement::Nodes absent_voters(const Facts& facts, uint32_t shard) {
-  const raft::Membership members = members_of(facts, shard);
+  raft::Membership members = members_of(facts, shard);
+  const placement::ShardRecord& record = facts.registry->shards[shard];
+  const auto own = facts.replicas.find(shard);
+  if (record.moving && own != facts.replicas.end() && !own->second.loss.empty())
+    members.voters.insert(record.holders.begin(), record.holders.end());
   placement::Nodes out;
   for (const NodeId node : facts.away) {
     if (members.votes(node)) out.insert(node);

@@ -159,8 +159,8 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   out.node = block.node;
   out.shards = placement::ShardTable::decode(block.shard_table)->shards();
   for (const auto& [group, loss] : block.losses) {
-    if (loss.where == replica::kSetAside) continue;  // such a copy is whole
-    auto& shards = loss.where == kDiskWasReplaced ? out.unfilled : out.damaged;
+    if (loss.cause == wal::Loss::Cause::kSetAside) continue;  // such a copy is whole
+    auto& shards = loss.cause == wal::Loss::Cause::kNewDisk ? out.unfilled : out.damaged;
     shards.push_back(static_cast<uint32_t>(group.value()));
   }
   out.end_may_be_lost = block.loose && !block.clean;

@@ -148,8 +148,13 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
   const bool disks_can_return =
       !plan->restarts_catalogue() ||
       placement::can_return_without_leader(parts_.registry.get(), plan->lost);
+  // The registry may not know the voters of a moving shard: the lost disk may have voted alone.
+  const auto moves = [this](const placement::ShardRestart& restart) {
+    return parts_.registry.get().shards[restart.shard].moving;
+  };
+  const bool loses_nothing = in_doubt == 0 && std::ranges::none_of(plan->restarts, moves);
   const bool waits_for_disks =
-      (parts_.registry.get().version == 0 || (in_doubt == 0 && !accept_loss && disks_can_return)) &&
+      (parts_.registry.get().version == 0 || (loses_nothing && !accept_loss && disks_can_return)) &&
       std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);
   if (!plan->restarts.empty() && (in_doubt > 0 || !waits_for_disks)) {
     DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan, !waits_for_disks));
@@ -342,7 +347,8 @@ Status take_over(wal::SuperblockStore& superblock, const LostDiskBounds& lost_di
       block.runs.clear();
     }
     for (const GroupId group : groups) {
-      block.losses[group] = {block.boot_counter + 1, true, Term(), LogIndex(), kDiskWasReplaced};
+      block.losses[group] = {block.boot_counter + 1, wal::Loss::Cause::kNewDisk, Term(), LogIndex(),
+                             wal::Loss::kNewDiskText};
     }
     block.admitted = true;
   });

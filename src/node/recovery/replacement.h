@@ -10,8 +10,8 @@
 //     node's commands by it;
 //   - its term in each shard is the highest of the others, and its vote in that term is used up.
 //     The lost disk may have voted in any term that another voter has entered, and in no later one;
-//   - each shard is marked as lost (raft::Damage). Leaders ignore its earlier acknowledgements and
-//     fill it; until that is done, its vote counts only if every voter agrees.
+//   - each shard is marked as lost (raft::Damage). It follows no leader that may count on the
+//     lost disk, and votes as if it had all of that term, until a later leader has filled it.
 // Others answer only after they have retired the old disk, and the new disk asks only nodes that
 // have recorded it, so no action of the old disk is missed.
 //
@@ -28,9 +28,6 @@
 #include "node/recovery/shard_recovery.h"
 
 namespace drumlin::node {
-
-// Reason of the loss in shards that a new disk has not restored yet: see wal::Loss.
-inline constexpr const char* kDiskWasReplaced = "the node's disk was replaced";
 
 // Upper bounds of the boot counter and the terms that the lost disk of a node can have used.
 struct LostDiskBounds {

@@ -23,8 +23,7 @@ constexpr Duration kViewsTimeout = 5s;
 constexpr size_t kRecoveryStepsAtOnce = 8;
 
 bool is_on_new_disk(const ShardRecovery::Parts& parts, GroupId group) {
-  const auto& losses = parts.services.superblock.get().losses;
-  return losses.contains(group) && losses.at(group).where == kDiskWasReplaced;
+  return parts.services.superblock.get().has_loss(group, wal::Loss::Cause::kNewDisk);
 }
 
 ReplicaView view_of(const ShardRecovery::Parts& parts, const replica::Group& group) {
@@ -382,7 +381,11 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
       "Shard {} goes on without what this node has lost ({}). Every acknowledged write that none "
       "of its running replicas has is lost, and a replica that is down must not be needed again.\n",
       number, group->life().loss());
-  if (!dry_run) DRUMLIN_TRY(group->life().accept_loss());
+  // Without this bound the replica could elect a log that lacks what a running one has.
+  raft::LogEnd newest;
+  if (best != NodeId() && views.at(best).copy != ReplicaView::Copy::kSetAside)
+    newest = {Term(views.at(best).last_term), LogIndex(views.at(best).last_index)};
+  if (!dry_run) DRUMLIN_TRY(group->life().accept_loss(newest));
   return cost + holds;
 }
 

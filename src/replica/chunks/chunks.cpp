@@ -150,7 +150,8 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
   if (group->second->life().vacant()) return Status(Code::kFailedPrecondition, "not a replica");
   // The shard's present history may have another body under this number.
-  if (group->second->life().set_aside()) return Status(Code::kUnavailable, kSetAside);
+  if (group->second->life().set_aside())
+    return Status(Code::kUnavailable, wal::Loss::kSetAsideText);
   note_reader(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = store_.read(id, first, count);
   if (bytes.ok()) return bytes;

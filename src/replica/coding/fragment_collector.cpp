@@ -39,9 +39,7 @@ void in_batches(const std::vector<drives::FileId>& files, size_t max, const Visi
 
 // The voters of the shard's present history would call the fragments of the other one garbage.
 bool is_set_aside(const Services& services, uint32_t shard) {
-  const auto& losses = services.superblock.get().losses;
-  const auto loss = losses.find(GroupId(shard));
-  return loss != losses.end() && loss->second.where == kSetAside;
+  return services.superblock.get().has_loss(GroupId(shard), wal::Loss::Cause::kSetAside);
 }
 
 }  // namespace

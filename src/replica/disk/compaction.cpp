@@ -107,7 +107,7 @@ void Compaction::flush_and_cut(const Cancellation& stop) {
 bool Compaction::has_unrestored_loss() const {
   return std::ranges::any_of(groups_, [](const auto& group) {
     const raft::Raft& core = group.second->core();
-    return core.damage().certain && core.leader() == NodeId();
+    return core.damage().certain() && core.leader() == NodeId();
   });
 }
 

@@ -9,19 +9,11 @@ namespace {
 
 constexpr size_t kRepairBatchBytes = 128u << 20;
 
-// Combines two losses. The end of the log is known only if it was known for both.
-wal::Loss added(const wal::Loss* before, wal::Loss next) {
-  if (before == nullptr) return next;
-  if (before->where == kSetAside) next.where = kSetAside;  // only an operator may end that
-  const std::pair known(before->known_term, before->known_index);
-  if (before->known_index == LogIndex() || next.known_index == LogIndex()) {
-    next.known_term = Term();
-    next.known_index = LogIndex();
-  } else if (known > std::pair(next.known_term, next.known_index)) {
-    next.known_term = before->known_term;
-    next.known_index = before->known_index;
-  }
-  return next;
+raft::LossKind kind_of_loss(wal::Loss::Cause cause) {
+  using Cause = wal::Loss::Cause;
+  if (cause == Cause::kTornTail) return raft::LossKind::kPossible;
+  const bool by_command = cause == Cause::kNewDisk || cause == Cause::kGivenUp;
+  return by_command ? raft::LossKind::kAccepted : raft::LossKind::kCertain;
 }
 
 class OpeningGroups {
@@ -48,6 +40,7 @@ class OpeningGroups {
       DRUMLIN_ASSIGN(auto group, open(id, std::move(appliers.at(id)), std::move(logs.at(id).log)));
       out.emplace(id, std::move(group));
     }
+    DRUMLIN_TRY(store_bounds(out));
     return out;
   }
 
@@ -55,6 +48,7 @@ class OpeningGroups {
   Status open_appliers(std::map<GroupId, std::unique_ptr<Applier>>& out);
   Status check_room(const std::map<GroupId, RecoveredLog>& logs) const;
   Status record_losses(const std::map<GroupId, RecoveredLog>& logs);
+  Status store_bounds(const Groups& groups);
   Status write_durably(std::vector<wal::Record> records);
   raft::Damage damage_of(GroupId id) const;
   Result<std::unique_ptr<Group>> open(GroupId id, std::unique_ptr<Applier> applier, raft::Log log);
@@ -106,10 +100,8 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
   DRUMLIN_TRY(services_.superblock.change([&](wal::Superblock& block) {
     for (const auto& [id, log] : logs) {
       if (!log.lost) continue;
-      const auto before = block.losses.find(id);
-      block.losses[id] =
-          added(before == block.losses.end() ? nullptr : &before->second,
-                {block.boot_counter, true, log.known_term, log.known_index, log.where});
+      block.add_loss(id, {block.boot_counter, wal::Loss::Cause::kHole, log.known_term,
+                          log.known_index, log.where});
     }
   }));
   std::vector<wal::Record> records;
@@ -130,6 +122,18 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
       records.push_back(record_of(id, entry));
   }
   return write_durably(std::move(records));
+}
+
+// Otherwise a replica that a leader has restored just before a crash would be in doubt again.
+Status OpeningGroups::store_bounds(const Groups& groups) {
+  const auto is_stored = [this](const auto& each) {
+    return each.second->core().damage() == damage_of(each.first);
+  };
+  if (std::ranges::all_of(groups, is_stored)) return {};
+  return services_.superblock.change([&](wal::Superblock& block) {
+    for (const auto& [id, group] : groups)
+      store_bound(block, id, group->core().damage());
+  });
 }
 
 // A batch is written atomically, but its size is limited. So a group's records are split only if
@@ -155,7 +159,7 @@ raft::Damage OpeningGroups::damage_of(GroupId id) const {
   const auto& losses = services_.superblock.get().losses;
   const auto loss = losses.find(id);
   if (loss == losses.end()) return {};
-  return {loss->second.mark, loss->second.certain, loss->second.known_term,
+  return {loss->second.mark, kind_of_loss(loss->second.cause), loss->second.known_term,
           loss->second.known_index};
 }
 
@@ -236,6 +240,7 @@ raft::Raft::Config OpeningGroups::config_of(GroupId id) const {
   config.max_inflight_messages = options.append_inflight_messages;
   config.max_uncommitted_bytes = options.uncommitted_bytes;
   config.probes = services_.runtime.probes();
+  config.witnesses = [&cluster = services_.cluster, id] { return cluster.witnesses_of(id); };
   config.rng = services_.runtime.random().stream("raft/" + id.to_string());
   return config;
 }

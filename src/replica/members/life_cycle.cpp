@@ -5,11 +5,16 @@
 namespace drumlin::replica {
 
 LifeCycle::LifeCycle(Group& group)
-    : group_(group), services_(group.services_), id_(group.id_), core_(*group.core_) {
-  const auto& losses = services_.superblock.get().losses;
+    : group_(group),
+      services_(group.services_),
+      id_(group.id_),
+      core_(*group.core_),
+      full_elections_(services_.observer.metrics.counter(
+          "drumlin_raft_full_elections_total",
+          "Elections that this node has won although a majority may have lost entries")) {
   const bool empty = !group.applier_->found_rows() && core_.damage().mark == 0 &&
                      core_.log().start() == core_.last_index();
-  if (losses.contains(id_) && losses.at(id_).where == kSetAside) {
+  if (services_.superblock.get().has_loss(id_, wal::Loss::Cause::kSetAside)) {
     enter(Stage::kAside);
   } else if (empty && !held()) {
     stage_ = Stage::kVacant;

@@ -30,9 +30,8 @@ namespace drumlin::replica {
 
 class Group;
 
-// wal::Loss::where of a copy that is set aside.
-inline constexpr const char* kSetAside =
-    "its copy is set aside: the leader contradicts committed entries";
+// Makes the group's recorded loss agree with `damage`.
+void store_bound(wal::Superblock& block, GroupId group, const raft::Damage& damage);
 
 // A call yields only if it says so.
 class LifeCycle {
@@ -87,7 +86,7 @@ class LifeCycle {
   Status apply_whole_log(Instant deadline);
   Status restart(const shard::Restart& order, Instant deadline);
   // See Raft::accept_loss(). Durable on return.
-  Status accept_loss();
+  Status accept_loss(raft::LogEnd newest = {});
 
   // For the group.
 
@@ -96,6 +95,8 @@ class LifeCycle {
   void heard_leader() { silent_ticks_ = 0; }
   // The leader has restored the lost entries.
   void heal(uint64_t mark);
+  // As raft::Output::passed_over.
+  void report_full_election(const raft::Nodes& damaged);
 
  private:
   enum class Stage : uint8_t { kVacant, kActive, kAside };
@@ -105,13 +106,14 @@ class LifeCycle {
   bool state_is_in_use() const;
   LogIndex committed_once() const;
   void set_copy_aside(LogIndex index);
-  void record_loss(const char* where);
+  void record_loss(wal::Loss::Cause cause, const char* where);
   void forget_loss(uint64_t mark);
 
   Group& group_;
   Services& services_;
   const GroupId id_;
   raft::Raft& core_;
+  observe::Counter& full_elections_;
   Stage stage_ = Stage::kActive;
   Guarded<bool> set_aside_for_readers_;
   bool restarting_ = false;

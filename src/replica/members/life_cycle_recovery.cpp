@@ -8,6 +8,14 @@
 
 namespace drumlin::replica {
 
+void store_bound(wal::Superblock& block, GroupId group, const raft::Damage& damage) {
+  const auto loss = block.losses.find(group);
+  if (loss == block.losses.end() || loss->second.cause == wal::Loss::Cause::kSetAside) return;
+  loss->second.known_term = damage.term;
+  loss->second.known_index = damage.index;
+  if (damage.mark == 0) block.losses.erase(loss);
+}
+
 void LifeCycle::remember_commit(LogIndex index, Term term) {
   if (core_.log().matches(index, term)) known_commit_ = std::max(known_commit_, index);
 }
@@ -39,9 +47,9 @@ Result<SnapshotReply> LifeCycle::receive_snapshot(const SnapshotPart& part) {
   return group_.snapshots_.receive(part);
 }
 
-void LifeCycle::record_loss(const char* where) {
+void LifeCycle::record_loss(wal::Loss::Cause cause, const char* where) {
   const Status written = services_.superblock.change([&](wal::Superblock& block) {
-    block.losses[id_] = {block.boot_counter, true, Term(), LogIndex(), where};
+    block.losses[id_] = {block.boot_counter, cause, Term(), LogIndex(), where};
   });
   if (!written.ok())
     services_.runtime.halt("the superblock cannot be written: " + written.to_string());
@@ -57,7 +65,8 @@ void LifeCycle::set_copy_aside(LogIndex index) {
       "the leader contradicts a committed entry: acknowledged writes may exist only here. This "
       "copy is set aside, and nothing is deleted",
       {{"shard", id_}, {"index", index}, {"committed", committed_once()}});
-  services_.runtime.spawn("set aside", [this] { record_loss(kSetAside); });
+  services_.runtime.spawn(
+      "set aside", [this] { record_loss(wal::Loss::Cause::kSetAside, wal::Loss::kSetAsideText); });
 }
 
 // The state goes first: a start refuses one that is ahead of the log.
@@ -73,12 +82,13 @@ Status LifeCycle::give_up_copy(const std::function<Status()>& erase_chunks) {
   core_.set_state_lost(true);
   group_.snapshots_.rebuild();
   if (group_.stopped_) return {Code::kUnavailable, "this node stops"};
-  core_.forget_log({services_.superblock.get().boot_counter, true, Term(), LogIndex()});
+  core_.forget_log(
+      {services_.superblock.get().boot_counter, raft::LossKind::kAccepted, Term(), LogIndex()});
   known_commit_ = LogIndex();
   DRUMLIN_TRY(group_.log_.discard());
   group_.applier_->sweep();
   const Status erased = erase_chunks();
-  if (erased.ok()) record_loss("a copy that an operator gave up");
+  if (erased.ok()) record_loss(wal::Loss::Cause::kGivenUp, "a copy that an operator gave up");
   end_erasing();
   DRUMLIN_TRY(erased);
   enter(Stage::kActive);
@@ -147,7 +157,7 @@ Status LifeCycle::restart(const shard::Restart& order, Instant deadline) {
 }
 
 std::string LifeCycle::loss() const {
-  if (set_aside()) return kSetAside;
+  if (set_aside()) return wal::Loss::kSetAsideText;
   if (group_.auditor_.state_is_wrong()) return "a state that differed from the other replicas";
   if (core_.state_lost() && core_.members().votes(services_.options.self))
     return "the key-value store";
@@ -168,10 +178,22 @@ void LifeCycle::heal(uint64_t mark) {
   });
 }
 
+void LifeCycle::report_full_election(const raft::Nodes& damaged) {
+  std::string nodes;
+  for (const NodeId node : damaged)
+    nodes += (nodes.empty() ? "" : ", ") + node.to_string();
+  full_elections_.Increment();
+  services_.observer.log.warn(
+      "raft",
+      "elected with the newest log that is left: writes that only the lost ends of logs had are "
+      "gone",
+      {{"shard", id_}, {"damaged_nodes", nodes}, {"index", core_.last_index()}});
+}
+
 void LifeCycle::forget_loss(uint64_t mark) {
   const Status written = services_.superblock.change([&](wal::Superblock& block) {
     const auto loss = block.losses.find(id_);
-    if (loss != block.losses.end() && loss->second.mark == mark) block.losses.erase(loss);
+    if (loss != block.losses.end() && loss->second.mark == mark) store_bound(block, id_, {});
   });
   if (!written.ok()) {
     services_.runtime.halt("the superblock cannot be written: " + written.to_string());
@@ -180,7 +202,7 @@ void LifeCycle::forget_loss(uint64_t mark) {
   core_.mark_cleared(mark);
 }
 
-Status LifeCycle::accept_loss() {
+Status LifeCycle::accept_loss(raft::LogEnd newest) {
   DRUMLIN_CHECK(!set_aside());
   if (core_.damage().mark == 0) {
     return {Code::kFailedPrecondition,
@@ -188,10 +210,9 @@ Status LifeCycle::accept_loss() {
   }
   services_.observer.log.warn("raft", "operator accepted the loss of log entries",
                               {{"shard", id_}, {"where", loss()}});
-  DRUMLIN_TRY(
-      services_.superblock.change([&](wal::Superblock& block) { block.losses.erase(id_); }));
-  core_.accept_loss();
-  return {};
+  core_.accept_loss(newest);
+  return services_.superblock.change(
+      [this](wal::Superblock& block) { store_bound(block, id_, core_.damage()); });
 }
 
 }  // namespace drumlin::replica

@@ -43,6 +43,14 @@ void fill(rpc::RopeBuilder& builder, wire::RaftMessage::Builder out, const Group
   out.setNeedsSnapshot(m.needs_snapshot);
   out.setCanLead(m.can_lead);
   out.setTransfer(m.transfer);
+  out.setUsesBounds(!m.from_older_peer);
+  out.setHasWholeTerm(m.has_whole_term);
+  out.setLoss(static_cast<uint8_t>(m.loss));
+  if (!m.witnesses.empty()) {
+    auto witnesses = out.initWitnesses(static_cast<uint32_t>(m.witnesses.size()));
+    for (uint32_t i = 0; i < witnesses.size(); ++i)
+      witnesses.set(i, m.witnesses[i].value());
+  }
   if (m.entries.empty()) return;
   auto entries = out.initEntries(static_cast<uint32_t>(m.entries.size()));
   for (uint32_t i = 0; i < entries.size(); ++i) {
@@ -67,11 +75,11 @@ uint32_t words_of(const Blob& bytes) {
 // costs time.
 uint32_t words_of(std::span<const GroupMessage> batch) {
   constexpr uint32_t kRoot = 3;  // pointer, struct, tag of the list
-  constexpr uint32_t kMessage = 10;
+  constexpr uint32_t kMessage = 11;
   constexpr uint32_t kEntry = 3;
   uint32_t words = kRoot;
   for (const GroupMessage& item : batch) {
-    words += kMessage;
+    words += kMessage + static_cast<uint32_t>(item.message.witnesses.size());
     if (!item.message.entries.empty()) ++words;
     for (const Entry& entry : item.message.entries)
       words += kEntry + words_of(entry.data);
@@ -101,6 +109,15 @@ Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, Group
   m.needs_snapshot = in.getNeedsSnapshot();
   m.can_lead = in.getCanLead();
   m.transfer = in.getTransfer();
+  m.from_older_peer = !in.getUsesBounds();
+  m.has_whole_term = in.getHasWholeTerm();
+  m.loss = static_cast<raft::LossKind>(in.getLoss());
+  if (m.loss > raft::LossKind::kAccepted) return malformed("kind of loss");
+  const auto witnesses = in.getWitnesses();
+  if (witnesses.size() > room) return malformed("number of witnesses");
+  room -= witnesses.size();
+  for (const uint64_t node : witnesses)
+    m.witnesses.emplace_back(node);
   const auto entries = in.getEntries();
   if (entries.size() > room) return malformed("number of raft entries");
   room -= entries.size();

@@ -24,7 +24,8 @@ TEST(NewCluster, ReportsTheUnfilledShardsOfADisk) {
     ASSERT_TRUE(superblock
                     ->change([](wal::Superblock& block) {
                       block.losses.erase(GroupId(0));  // filled since
-                      block.losses[GroupId(2)] = {9, true, Term(), LogIndex(), "wal/1 at offset 5"};
+                      block.losses[GroupId(2)] = {9, wal::Loss::Cause::kHole, Term(), LogIndex(),
+                                                  "wal/1 at offset 5"};
                     })
                     .ok());
     const auto survivor = examine_survivor(machine, config);
