@@ -78,10 +78,13 @@ void PeerDisks::forget_removed() {
   std::erase_if(seen_, [this](const auto& each) { return was_removed(each.first); });
 }
 
+bool PeerDisks::awaits_record_of(NodeId node) const {
+  return node != config_.id && !recorded_.contains(node) && !events_.is_joining(node);
+}
+
 bool PeerDisks::recorded_by_all() const {
-  return std::ranges::all_of(config_.members, [this](const Member& member) {
-    return member.id == config_.id || recorded_.contains(member.id);
-  });
+  return std::ranges::none_of(config_.members,
+                              [this](const Member& member) { return awaits_record_of(member.id); });
 }
 
 Status PeerDisks::check_member(NodeId node) const {
@@ -388,7 +391,7 @@ std::string PeerDisks::waits_for() const {
   std::vector<uint64_t> missing;
   std::string refused;
   for (const Member& member : config_.members) {
-    if (member.id == config_.id || recorded_.contains(member.id)) continue;
+    if (!awaits_record_of(member.id)) continue;
     missing.push_back(member.id.value());
     const auto refusal = refusals_.find(member.id);
     if (refusal != refusals_.end()) refused += "; " + refusal->second;

@@ -54,6 +54,9 @@ class PeerDisks : public rpc::PeerAdmission {
     // Called once, when all others have recorded our fresh disk. The callee calls join() when the
     // disk may take part. Null: it takes part at once.
     std::function<void()> recorded = nullptr;
+    // Whether the node has not finished its join. It has promised nothing then, and may never
+    // arrive, so nothing waits for it.
+    std::function<bool(NodeId)> is_joining = [](NodeId /*node*/) { return false; };
   };
   PeerDisks(Runtime& runtime, observe::Observer observer, const Config& config,
             wal::SuperblockStore& superblock, Events events);
@@ -126,6 +129,7 @@ class PeerDisks : public rpc::PeerAdmission {
 
  private:
   bool was_removed(NodeId node) const;
+  bool awaits_record_of(NodeId node) const;
   bool recorded_by_all() const;
   bool is_retired(NodeId node, uint64_t incarnation) const;
   rpc::Judgement judge(const rpc::PeerIdentity& peer, const wal::LastSeen& seen) const;

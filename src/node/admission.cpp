@@ -49,8 +49,7 @@ void Node::Parts::take_part() {
 // For a fresh disk that all others have recorded.
 void Node::Parts::join() {
   // A new node does not replace a lost disk.
-  while (!failed.cancelled() &&
-         registry->get().nodes.at(config.id).state == placement::NodeRecord::State::kJoining) {
+  while (!failed.cancelled() && registry->get().is_joining(config.id)) {
     runtime.sleep_for(health::kStartPollInterval, &failed).ignore();
   }
   if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)

@@ -155,7 +155,8 @@ void Node::Parts::build_identity() {
           [this] {
             return rpc::DiskPosition{data->wal->synced().value(), data->hard_states->changes()};
           },
-          [this] { runtime.spawn("join", [this] { join(); }); }});
+          [this] { runtime.spawn("join", [this] { join(); }); },
+          [this](NodeId node) { return registry->get().is_joining(node); }});
   agreement = std::make_unique<membership::Agreement>(
       runtime, observer, config, nodes, [this](NodeId node) {
         const auto seen = peer_disks->seen().find(node);

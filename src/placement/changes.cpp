@@ -87,7 +87,9 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
         id.value(), registry.last_id.value(), id.value()));
   }
   DRUMLIN_TRY(claim_token(registry, applicant.token, id, now));
-  if (former != NodeId()) registry.nodes.at(former).state = State::kDraining;
+  // An unfinished join has nothing to drain, and in any other state would pass for a founder.
+  if (registry.is_joining(former)) registry.nodes.erase(former);
+  if (registry.nodes.contains(former)) registry.nodes.at(former).state = State::kDraining;
   registry.last_id = id;
   registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0, applicant.host};
   DRUMLIN_TRY(check_room(registry));

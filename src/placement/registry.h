@@ -129,6 +129,9 @@ struct Registry {
   size_t active_hosts() const { return one_per_host(active()).size(); }
   // For messages about what these count.
   const char* hosts_word() const { return has_hosts() ? "hosts" : "nodes"; }
+  bool is_joining(NodeId node) const {
+    return nodes.contains(node) && nodes.at(node).state == NodeRecord::State::kJoining;
+  }
   bool was_removed(NodeId node) const { return node <= last_id && !nodes.contains(node); }
   // The number of copies that each shard should have now. It does not fall when nodes die.
   size_t copies() const;

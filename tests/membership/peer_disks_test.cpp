@@ -29,9 +29,9 @@ struct Boot {
       DRUMLIN_CHECK_OK(node::enter_disk(machine, machine.observer(), config, found, superblock));
       peer_disks = std::make_unique<PeerDisks>(
           machine, machine.observer(), config, *superblock,
-          PeerDisks::Events{[this] { ++admitted; },
-                            [this](const Status& why) { refused.push_back(why); },
-                            [this] { return disk; }, recorded});
+          PeerDisks::Events{
+              [this] { ++admitted; }, [this](const Status& why) { refused.push_back(why); },
+              [this] { return disk; }, recorded, [this](NodeId node) { return node == joining; }});
       body(*peer_disks);
       ended = true;
     });
@@ -43,6 +43,7 @@ struct Boot {
   std::unique_ptr<PeerDisks> peer_disks;
   rpc::DiskPosition disk;
   std::function<void()> recorded;
+  NodeId joining;
   int admitted = 0;
   std::vector<Status> refused;
   bool ended = false;
@@ -97,6 +98,33 @@ TEST(PeerDisks, OnlyConfiguredNodesAreMembersUntilNodesCanJoin) {
     }
     EXPECT_NE(m.check_member(NodeId(1)).message().find("there is another node 1"),
               std::string::npos);
+  });
+}
+
+TEST(PeerDisks, ANewDiskDoesNotWaitForAnUnfinishedJoin) {
+  Boot boot(cluster(3));
+  boot.joining = NodeId(3);
+  boot.run([](PeerDisks& m) {
+    EXPECT_EQ(m.waits_for(), "node 2");
+    m.recorded_by(NodeId(2));
+    EXPECT_TRUE(m.admitted());
+  });
+}
+
+TEST(PeerDisks, WhatAnotherNodeKnowsOfDisksHoldsAfterAPowerCut) {
+  Boot first(cluster(3));
+  first.run([](PeerDisks& m) {
+    ASSERT_TRUE(admit(m, peer(2, 0xaa)).ok());
+    KnownDisks theirs;
+    theirs.retired[NodeId(2)] = {{0xaa, 1}};
+    theirs.present[NodeId(3)] = {0xcc, 1, 0x11};
+    ASSERT_TRUE(m.learn(theirs).ok());
+    EXPECT_FALSE(m.current(peer(2, 0xaa)));
+  });
+  Boot(cluster(3), after_power_cut(first)).run([](PeerDisks& m) {
+    expect_outdated_disk(m.admit(peer(2, 0xaa)));
+    EXPECT_TRUE(admit(m, peer(3, 0xdd)).is(Code::kRefused));
+    EXPECT_TRUE(admit(m, peer(3, 0xcc)).ok());
   });
 }
 

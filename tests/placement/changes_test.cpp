@@ -36,6 +36,15 @@ TEST(Changes, IdsAreNeverReused) {
   EXPECT_EQ(join(cluster.registry, applicant(4), {}).value(), NodeId(5));
 }
 
+TEST(Changes, AnUnfinishedJoinEndsWhenAnotherNodeTakesItsAddress) {
+  Registry registry = MovingCluster(1).registry;
+  const NodeId first = join(registry, applicant(2), {}).value();
+  Applicant second = applicant(2);
+  second.wanted_id = NodeId(7);
+  ASSERT_TRUE(join(registry, second, {}).ok());
+  EXPECT_TRUE(registry.was_removed(first));
+}
+
 TEST(Changes, AnEmptyDiskDisplacesTheNodeAtItsAddress) {
   MovingCluster cluster(3);
   const NodeId added = join(cluster.registry, applicant(2), {}).value();

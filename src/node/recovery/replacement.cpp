@@ -184,6 +184,20 @@ Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) 
   return {};
 }
 
+// Plans again, because until their retirement the lost disks could still change logs and members.
+Status Replacement::restart_shards(const std::vector<NodeId>& nodes, bool accept_loss,
+                                   Replaced& out) {
+  DRUMLIN_ASSIGN(const auto views, ask_others(nodes));
+  Replaced now;
+  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(nodes, views, accept_loss, now));
+  out.restarted = now.restarted;
+  if (plan.restarts.empty()) return {};
+  if (!now.loss.empty() && !accept_loss)
+    return {Code::kUnavailable, "some have lost their majority meanwhile"};
+  out = std::move(now);
+  return parts_.recovery.carry_out(plan);
+}
+
 Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss,
                                       bool dry_run) {
   if (nodes.empty()) return Status(Code::kInvalidArgument, "no node was named");
@@ -242,7 +256,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                     who.value()));
   }
   Replaced out;
-  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(nodes, views, accept_loss, out));
+  DRUMLIN_TRY(weigh(nodes, views, accept_loss, out).status());
   if (dry_run) return out;
   if (!out.loss.empty() && !accept_loss) {
     return Status(Code::kFailedPrecondition,
@@ -252,7 +266,7 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
                               fmt::join(values_of(nodes), " and "), out.loss));
   }
   DRUMLIN_TRY(retire(lost));
-  const Status restarted = parts_.recovery.carry_out(plan);
+  const Status restarted = restart_shards(nodes, accept_loss, out);
   if (restarted.ok()) return out;
   return Status(Code::kUnavailable, "the disks are retired, but not all shards are restarted: " +
                                         restarted.message() + ". Repeat the command");
@@ -265,8 +279,9 @@ std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) 
   // The peers may know of further nodes, which must be asked too.
   for (std::set<NodeId> answered;;) {
     const std::vector<NodeId> peers = parts_.nodes.peers();
-    const auto next =
-        std::ranges::find_if(peers, [&](NodeId peer) { return !answered.contains(peer); });
+    const auto next = std::ranges::find_if(peers, [&](NodeId peer) {
+      return !answered.contains(peer) && !parts_.registry.get().is_joining(peer);
+    });
     if (next == peers.end()) break;
     // An older release does not know these requests.
     const Status exchanged = parts_.registry.exchange(*next);

@@ -157,6 +157,7 @@ class Replacement {
                                     const std::map<NodeId, View>& views, bool accept_loss,
                                     Replaced& out);
   Status retire(const std::map<NodeId, std::vector<uint64_t>>& lost);
+  Status restart_shards(const std::vector<NodeId>& nodes, bool accept_loss, Replaced& out);
   KnownBounds bounds_of(NodeId node) const;
   LedCopies led() const;
 

@@ -1,8 +1,8 @@
 // ShardRecovery: brings back the shards that have lost their majority for good, on the remaining
 // nodes and while the other shards serve. Only an operator's command starts it.
 //
-//   1. plan()       all remaining nodes say what they have; placement/restarts.h decides
-//   2. (the disks of the lost nodes are retired: replacement.h. No former majority can act again)
+//   1. (the disks of the lost nodes are retired: replacement.h. No former majority can act again)
+//   2. plan()       all remaining nodes say what they have; placement/restarts.h decides
 //   3. carry_out()  each host applies its whole log;
 //                   if shard 0 is lost, the newest catalogue is reconciled with the partitions;
 //                   the registry gets the new targets;
