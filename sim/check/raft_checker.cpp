@@ -78,25 +78,14 @@ bool RaftChecker::doubts(NodeId node, GroupId group) const {
 }
 
 bool RaftChecker::witnesses_lost() const {
-  return std::any_of(groups_.begin(), groups_.end(), [](const auto& entry) {
+  return std::ranges::any_of(groups_, [this](const auto& entry) {
     const auto& replicas = entry.second.replicas;
-    const auto any = [&](auto what) {
-      return std::any_of(replicas.begin(), replicas.end(),
-                         [&](const auto& replica) { return what(replica.second); });
+    const auto has_lost = [&](NodeId voter) {
+      return replicas.contains(voter) && replicas.at(voter).has_certain_loss;
     };
-    // A certain loss of unknown extent blocks an election only if what is left is the longest log.
-    const auto blocks = [&](const Replica& damaged) {
-      if (!damaged.ends_before_loss) return false;
-      const auto as_long = [&](const Replica& other) {
-        if (&other == &damaged || other.stable.empty()) return false;
-        const auto& [index, term] = *other.stable.rbegin();
-        return std::pair(term, index) >= *damaged.ends_before_loss;
-      };
-      return !any(as_long) &&
-             any([&](const Replica& other) { return &other != &damaged && other.forgetful; });
-    };
-    return any(blocks) || (any([](const Replica& replica) { return replica.forgetful; }) &&
-                           any([](const Replica& replica) { return replica.votes_by_loss; }));
+    return std::ranges::any_of(deciding(entry.first), [&](const raft::Nodes& half) {
+      return 2 * static_cast<size_t>(std::ranges::count_if(half, has_lost)) > half.size();
+    });
   });
 }
 
@@ -157,8 +146,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   std::erase_if(replica.skipped_by_leaving, [&](LogIndex index) { return index > log.start(); });
   replica.forgetful = damage.mark != 0 && damage.index == LogIndex();
   replica.votes_by_loss = damage.mark != 0 && !replica.forgetful;
-  replica.ends_before_loss.reset();
-  if (damage.certain()) replica.ends_before_loss.emplace(log.last_term(), log.last_index());
+  replica.has_certain_loss = damage.certain();
   if (damage.mark == 0 && same_disk) replica.lost.clear();
   // The recovered log is durable, because opening it has synced it.
   replica.log.clear();
@@ -228,7 +216,7 @@ void RaftChecker::healed(NodeId node, GroupId id) {
     }
   }
   replica.forgetful = replica.votes_by_loss = false;
-  replica.ends_before_loss.reset();
+  replica.has_certain_loss = false;
   replica.lost.clear();
 }
 

@@ -77,8 +77,8 @@ class RaftChecker {
   bool needs_damaged_voter(const std::function<bool(NodeId)>& can_vote) const;
   // Whether the replica knows that it has lost entries, or may have.
   bool doubts(NodeId node, GroupId group) const;
-  // Whether one replica of a group has certainly lost entries, and another may have, so that both
-  // copies may be gone. Without a leader only an operator can decide then.
+  // Whether most voters of a group have certainly lost entries. Without a leader only an operator
+  // can decide then.
   bool witnesses_lost() const;
 
   // Whether the node is a member, and its disk has all committed entries.
@@ -156,9 +156,7 @@ class RaftChecker {
     bool forgetful = false;
     // It knows the last entry that it lost, and votes only for candidates that have it.
     bool votes_by_loss = false;
-    // Its last entry, if it has certainly lost later ones. It may not lead, and votes for no
-    // shorter log.
-    std::optional<std::pair<Term, LogIndex>> ends_before_loss;
+    bool has_certain_loss = false;
     raft::HardState durable_state;
     LogIndex commit;
     LogIndex applied;  // since its node started; 0: none so far
