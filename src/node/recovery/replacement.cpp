@@ -246,6 +246,10 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
     for (const uint64_t disk : retired) {
       if (!known.contains(disk)) disks.push_back(disk);
     }
+    // Nodes that joined under an earlier release may know no disk at all. A record is still needed,
+    // as it allows the new one to join.
+    const auto& records = parts_.registry.get().nodes;
+    if (disks.empty() && records.contains(node)) disks.push_back(records.at(node).incarnation);
   }
   for (const auto& [who, view] : views) {
     if (view.has_listened) continue;
