@@ -159,11 +159,12 @@ class WithLostDisks(WithHealth):
         return three, four, five
 
     def is_admitted(self, wiped: Node) -> bool:
-        """Starts the node. If it serves, it must store what it acknowledges."""
+        """Starts the node. If it serves, it must store what it acknowledges. If not, it is stopped."""
         wiped.start()
-        wait_until("the node serves or stops", lambda: wiped.pid() is None or wiped.ready())
-        if wiped.pid() is None:
-            self.assertIn(f"drumlin admin replace {wiped.id}", wiped.log_tail())
+        advice = f"drumlin admin replace {wiped.id}"
+        wait_until("the node serves, or says what to do", lambda: wiped.ready() or advice in wiped.log_tail())
+        if not wiped.ready():
+            wiped.kill()
             return False
         self.write(wiped, ONE_KEY)
         self.await_served(wiped)
