@@ -16,6 +16,7 @@ from growing import admin, await_rest  # isort: skip
 LEVEL = 16
 NODES = 3
 DRIVES = 2
+TINY_BYTES = 1024
 # The data names the nodes' addresses. No other test uses these ports: see cluster.free_port().
 KEPT_PORT = 9930
 
@@ -23,6 +24,14 @@ KEPT_PORT = 9930
 @functools.cache
 def reserve_kept_ports() -> None:
     wait_until(lambda: cluster.reserve_ports(KEPT_PORT, NODES), "another run has the ports", 240)
+
+
+def is_tiny(copy: pathlib.Path) -> bool:
+    """From 0.2.0 on, tiny parts of uploads are not coded, and keep their copies."""
+    try:
+        return copy.stat().st_size < TINY_BYTES
+    except FileNotFoundError:
+        return False
 
 
 class GrownStore(Store):
@@ -70,6 +79,7 @@ class GrownStore(Store):
         def has_only_fragments() -> bool:
             bodies = await_coding(self, backlog_bodies=0, degraded_bodies=0)["coded_bodies"]
             files = body_files(*(drive for node in self.nodes for drive in node.drives))
+            files = [each for each in files if is_fragment(each) or not is_tiny(each)]
             surplus = len(files) - FRAGMENTS * bodies
             return bodies > 0 and (surplus >= 0 if strays_stay else surplus == 0) and all(map(is_fragment, files))
 

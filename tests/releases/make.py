@@ -62,6 +62,7 @@ LONG_LOG = {
     name: "10000000"
     for name in ("storage.wal_retain_bytes", "storage.wal_max_bytes", "storage.kv_flush_wal_bytes")
 }
+SITES = 21  # the feature level
 AHEAD_S = 600  # less than what a client's signature may differ by
 
 
@@ -126,6 +127,22 @@ def grown_and_coded(store: Store) -> Json:
     return known
 
 
+def detached(store: Store) -> Json:
+    """It has had a standby, so its shards have the layout with a role."""
+    binary = store.nodes[0].binary
+    if later_features.level_of(binary) < SITES:
+        raise CannotHave("it has no second site")
+    known = fill_all(store)
+    standby = Store(binary, 1, SETTINGS)
+    standby.cluster.keys.update({name: store.cluster.keys[name] for name in ("access_key", "secret_key")})
+    with standby:
+        standby.command("admin", "site", "follow", store.nodes[0].api, "--own-url", standby.nodes[0].api)
+        wait_until(lambda: bool(standby.api("GET", "/v1/site").get("as_of")), "the standby gets no copy")
+        store.command("admin", "site", "detach")
+    store.stop()
+    return known
+
+
 def lent(store: Store) -> Json:
     """Bodies that stay in files of the log, some of which the log has given up."""
     if not has_features(store.nodes[0].binary):
@@ -139,13 +156,18 @@ def lent(store: Store) -> Json:
     return known
 
 
+def preloaded(directory: str, name: str, value: str) -> contextlib.AbstractContextManager[object]:
+    """Nodes that start within it get what preload.c does under this name."""
+    library = os.path.join(directory, "preload.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, str(HERE / "preload.c")], check=True)
+    return unittest.mock.patch.dict(os.environ, {"LD_PRELOAD": library, name: value})
+
+
 @contextlib.contextmanager
 def altered(store: Store, name: str, value: str) -> Iterator[None]:
     """Restarts the nodes with what preload.c does under this name."""
-    library = os.path.join(store.directory, "preload.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, str(HERE / "preload.c")], check=True)
     store.stop()
-    with unittest.mock.patch.dict(os.environ, {"LD_PRELOAD": library, name: value}):
+    with preloaded(store.directory, name, value):
         store.start()
     yield
 
@@ -266,6 +288,7 @@ KINDS = {
     "correcting": Kind(LONG_LOG, correcting),
     "backup": Kind({}, backed_up),
     "grown": Kind({"timers.reader_patience_ms": "2000"}, grown_and_coded, grown.NODES),
+    "detached": Kind({}, detached),
     "lent": Kind({"storage.inline_bytes": "32768", "storage.write_once_bytes": "8192"}, lent),
 }
 
