@@ -18,7 +18,6 @@ from world import BINARY, World, cluster
 from growing import PATIENCE_S, Json, admin, await_rest, view, wait_until  # isort: skip
 
 Node = cluster.Node
-SETTINGS = {"cluster.shards": "4"}
 KEYS = [f"key-{number}" for number in range(24)]
 # Shards keep their answers to a node's last writes. If a lost disk has made only one, that answer
 # could be taken for the one to the new disk's first write.
@@ -50,10 +49,11 @@ class WithLostDisks(WithHealth):
     """`self.objects` has the last acknowledged value of each key. End a test with `finish()`."""
 
     binary = BINARY  # of new nodes
+    settings = {"cluster.shards": "4"}
 
     def found(self) -> list[Node]:
         """Starts three founders."""
-        world = World(3, SETTINGS, tls=False)
+        world = World(3, self.settings, tls=False)
         for node in world.nodes:
             node.binary = self.binary
         self.start(world)
@@ -61,7 +61,7 @@ class WithLostDisks(WithHealth):
 
     def grow(self, settings: dict[str, str] | None = None) -> list[InstalledNode]:
         """Starts one node, and lets two join."""
-        world = World(1, SETTINGS | (settings or {}), tls=False)
+        world = World(1, self.settings | (settings or {}), tls=False)
         founder = InstalledNode(world.cluster, 1, drives=0)
         founder.binary = self.binary
         world.nodes[:] = [founder]

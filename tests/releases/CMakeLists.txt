@@ -21,14 +21,16 @@ set_tests_properties(release_coding PROPERTIES
   ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 
 # These first build the release from which they upgrade: parts of their own in tools/suites.py.
-function(upgrade_test name part release)
+function(upgrade_test name part script release)
   add_test(NAME ${name}
-    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/upgrade_test.py ${release}
+    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/releases/${script}_test.py ${release}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
     LABELS "${part};venv" TIMEOUT 2400 PROCESSORS 2 SKIP_RETURN_CODE 77
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
-upgrade_test(upgrade upgrade 7975b42)
-upgrade_test(upgrade-0.1.0 upgrade a875b67)
-upgrade_test(upgrade-latest upgrade-latest 6805764)
+upgrade_test(upgrade upgrade upgrade 7975b42)
+upgrade_test(upgrade-0.1.0 upgrade upgrade a875b67)
+upgrade_test(upgrade-0.2.0-preview upgrade upgrade 6805764)
+upgrade_test(upgrade-latest upgrade-latest upgrade 5652f0e)
+upgrade_test(upgrade-lost-disks upgrade-latest upgrade_lost_disks 5652f0e)

@@ -1,8 +1,9 @@
-/* Faults that make.py gives a release by LD_PRELOAD, chosen by environment variables:
+/* Faults that tests give a node by LD_PRELOAD, chosen by environment variables:
 
    AHEAD_S=600      the wall clock is ahead by 600 seconds
    KILL_IN_WRITE=F  once the file F exists, half of the next batch of the log is written, and the
-                    process is killed */
+                    process is killed
+   KILL_IN_SYNC=F   once the file F exists, the process is killed in its next fsync() */
 #define _GNU_SOURCE
 #include <signal.h>
 #include <stdlib.h>
@@ -17,6 +18,12 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
   const long failed = syscall(SYS_clock_gettime, clock, now);
   if (!failed && ahead != NULL && clock == CLOCK_REALTIME) now->tv_sec += atol(ahead);
   return (int)failed;
+}
+
+int fsync(int file) {
+  const char *trigger = getenv("KILL_IN_SYNC");
+  if (trigger != NULL && access(trigger, F_OK) == 0) raise(SIGKILL);
+  return (int)syscall(SYS_fsync, file);
 }
 
 static void kill_in_batch(int file, const void *bytes, size_t size, off_t offset) {

@@ -31,7 +31,7 @@ from later_features import level_of, lines, read_features
 from make import SETTINGS as SMALL
 from make import fill_all, has_features
 from with_files import body_files
-from world import BINARY, REGION, ROOT, new_client
+from world import BINARY, REGION, ROOT, World, new_client
 
 import growing  # isort: skip
 
@@ -57,7 +57,7 @@ SETTINGS = {
 class Client(threading.Thread):
     """Has keys of its own, so it knows what each must hold: a 503 changes nothing."""
 
-    def __init__(self, store: Store, number: int, serving: set[int]) -> None:
+    def __init__(self, store: World, number: int, serving: set[int]) -> None:
         super().__init__(daemon=True)
         self.chance = random.Random(number)
         self.own = f"client-{number}"
@@ -536,8 +536,9 @@ class FiveNodes(unittest.TestCase):
         return str(last["next"])
 
 
-if __name__ == "__main__":
-    commit = sys.argv.pop(1) if sys.argv[1:] and not sys.argv[1].startswith("-") else FIRST
+def build_release(default: str) -> str:
+    """The binary of the commit that the command line names, which is taken out of it."""
+    commit = sys.argv.pop(1) if sys.argv[1:] and not sys.argv[1].startswith("-") else default
     built = subprocess.run(
         [os.path.join(ROOT, "tools", "release-binary"), commit],
         stdout=subprocess.PIPE,
@@ -546,5 +547,9 @@ if __name__ == "__main__":
     )
     if built.returncode != 0:
         sys.exit(built.returncode)  # 77 where the history lacks the commit: ctest skips the test
-    old_binary = built.stdout.strip()
+    return built.stdout.strip()
+
+
+if __name__ == "__main__":
+    old_binary = build_release(FIRST)
     unittest.main()
