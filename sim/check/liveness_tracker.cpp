@@ -47,8 +47,8 @@ ServiceChecker::Limits limits_of(const node::Config& config) {
 LivenessTracker::LivenessTracker(World& world, Cluster& cluster)
     : world_(world),
       cluster_(cluster),
-      pasts_(cluster.nodes()),
-      health_(cluster.nodes()),
+      pasts_(std::max(cluster.nodes(), Cluster::kMaxNodes)),
+      health_(pasts_.size()),
       limits_(limits_of(cluster.config(1))),
       checker_(cluster.verdict(), cluster.replica_events(), cluster.raft(), cluster.shards(),
                health_, world.now_ref(), limits_,
@@ -122,6 +122,13 @@ void LivenessTracker::held(const Holds::Hold& hold) {
   if (std::ranges::none_of(kAboveShards, [&](auto room) { return hold.site.starts_with(room); }))
     suffers(hold.node, hold.node, hold.length + kConnects);
   held_until_ = std::max(held_until_, world_.now() + hold.length);
+}
+
+void LivenessTracker::excuse_all() {
+  constexpr Duration kRestOfRun = std::chrono::hours(24);
+  held_until_ = world_.now() + kRestOfRun;
+  for (uint32_t node = 1; node <= pasts_.size(); ++node)
+    suffers(node, node, kRestOfRun);
 }
 
 void LivenessTracker::suffers(uint32_t one, uint32_t other, Duration time) {

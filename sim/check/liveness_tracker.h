@@ -40,6 +40,8 @@ class LivenessTracker {
   Cluster::Nodes away() const { return away_; }
   // Records that all present nodes know a leader of every shard and have applied all entries.
   void converged() { converged_at_ = world_.now(); }
+  // From now on faults strike that the tracker cannot see, so no service is owed.
+  void excuse_all();
 
  private:
   // A node's counters at the last poll.

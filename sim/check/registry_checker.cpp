@@ -8,11 +8,20 @@
 #include "sim/check/stored_bodies.h"
 
 namespace drumlin::sim {
+namespace {
+
+bool has_step(const Plan& plan, std::string_view prefix) {
+  return std::ranges::any_of(
+      plan.history, [prefix](const std::string& step) { return step.starts_with(prefix); });
+}
+
+}  // namespace
 
 RegistryChecker::RegistryChecker(World& world, const Plan& plan, Cluster& cluster,
                                  AppliedCommands& commands)
     : world_(world), plan_(plan), cluster_(cluster) {
-  if (!plan.changes_members()) return;
+  if (!plan.changes_members() && plan.history.empty()) return;
+  if (has_step(plan, "replicas 1")) min_copies_ = 1;
   for (const Fault& fault : plan.faults) {
     if (fault.kind == FaultKind::kReplicas && fault.b == 1) min_copies_ = 1;
   }
@@ -20,7 +29,8 @@ RegistryChecker::RegistryChecker(World& world, const Plan& plan, Cluster& cluste
   cluster.replica_events().listen([this](const ReplicaEvent& event) {
     if (event.what == ReplicaEvent::What::kAppended) appended(event);
   });
-  watch_copies();
+  // In a history, a node may go back to an older registry with another disk.
+  if (plan.history.empty()) watch_copies();
 }
 
 void RegistryChecker::require(bool holds, const std::string& what) {
@@ -59,7 +69,7 @@ void RegistryChecker::check_removal(NodeId node) {
   if (plan_.oracle != 0 || world_.chaos().probes().contains("sim.final_repair")) return;
   const bool displaced = std::ranges::any_of(nodes_, is_successor);
   if (displaced) world_.chaos().reached("sim.displaced_node_removed");
-  require(displaced || std::ranges::any_of(plan_.faults, asks),
+  require(displaced || has_step(plan_, "remove ") || std::ranges::any_of(plan_.faults, asks),
           fmt::format("node {} is removed, but no operator has asked for that", node.value()));
   for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
     require(!cluster_.replicas_of(shard).contains(node),

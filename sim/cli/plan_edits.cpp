@@ -247,9 +247,10 @@ std::string_view name_of(std::string_view line) {
 
 // Edited as numbers, or part of the budget, or the seed.
 bool is_plain_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 16> kOthers = {
-      "drumlin-plan", "seed",    "op",    "fault", "aim",      "hold",     "nodes",  "shards",
-      "clients",      "buckets", "users", "core",  "comeback", "survivor", "budget", "duration_ms"};
+  constexpr std::array<std::string_view, 17> kOthers = {
+      "drumlin-plan", "seed",     "op",      "fault",       "aim",    "hold",
+      "nodes",        "shards",   "clients", "buckets",     "users",  "core",
+      "comeback",     "survivor", "budget",  "duration_ms", "history"};
   return std::find(kOthers.begin(), kOthers.end(), name) == kOthers.end();
 }
 
@@ -287,6 +288,15 @@ void simplify_settings(Plan& plan) {
 bool has_body(const Op& op) {
   return op.kind == OpKind::kPut || op.kind == OpKind::kPutAbsent || op.kind == OpKind::kPutMatch ||
          op.kind == OpKind::kUpload || op.kind == OpKind::kBeginUpload;
+}
+
+// An earlier edit may have shortened the list.
+template <typename T>
+void erase_range(std::vector<T>& list, size_t begin, size_t end) {
+  const auto at = [&](size_t i) {
+    return list.begin() + static_cast<std::ptrdiff_t>(std::min(i, list.size()));
+  };
+  list.erase(at(begin), at(end));
 }
 
 void add_shapes(const Plan& plan, std::vector<Edit>& out) {
@@ -451,6 +461,8 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
     for (size_t end = size; end > 0; end -= std::min(end, chunk))
       out.emplace_back([=](Plan& p) { remove(p, end - std::min(end, chunk), end); });
   };
+  divide(plan.history.size(),
+         [](Plan& p, size_t begin, size_t end) { erase_range(p.history, begin, end); });
   divide(plan.ops.size(), [](Plan& p, size_t begin, size_t end) {
     remove_ops(p, [&](size_t i) { return i >= begin && i < end; });
   });
@@ -460,12 +472,8 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
       if (i < p.aims.size()) p.aims.erase(p.aims.begin() + static_cast<std::ptrdiff_t>(i));
     });
   }
-  divide(plan.faults.size(), [](Plan& p, size_t begin, size_t end) {
-    const auto at = [&](size_t i) {
-      return p.faults.begin() + static_cast<std::ptrdiff_t>(std::min(i, p.faults.size()));
-    };
-    p.faults.erase(at(begin), at(end));
-  });
+  divide(plan.faults.size(),
+         [](Plan& p, size_t begin, size_t end) { erase_range(p.faults, begin, end); });
   add_holds(plan, out);
   add_shapes(plan, out);
   add_settings(plan, out);

@@ -72,7 +72,7 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.wal_spare_files = plan.wal_spares;
   config.write_once_bytes = plan.write_once_bytes;
   config.write_once_percent = plan.write_once_percent;
-  config.enrolls_itself = plan.changes_members();
+  config.enrolls_itself = plan.changes_members() || !plan.history.empty();
   config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
                     : plan.sync == LogSync::kInterval ? "interval"
                                                       : "never";
@@ -189,20 +189,24 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
       at_the_end_(plan.budget == 0     ? 0
                   : plan.comeback != 0 ? (1u << plan.nodes) - 1
                                        : plan.core) {
-  for (uint32_t n = 1; n <= plan.nodes; ++n) {
-    Machine& machine = world.add_machine(NodeId(n));
-    auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
-    slot->config = make_config(plan, n);
-    install_drives(plan, n, machine.drives());
-    slot->may_start = !slot->config.joins;
-    if (holds(plan.old_nodes, n)) slot->config.feature_level = old_feature_level(plan);
-    machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
-    machine.disk().set_full_hook([this, s = slot.get()](uint64_t left) { disk_full(*s, left); });
-    slots_.push_back(std::move(slot));
-  }
+  for (uint32_t n = 1; n <= plan.nodes; ++n)
+    add_node(plan);
   if (weak_ != kAll) raft_.damaged(NodeId(weak_));
   world.chaos().listen(
       [this](uint32_t machine, std::string_view probe) { reached(machine, probe); });
+}
+
+void Cluster::add_node(const Plan& plan) {
+  const uint32_t n = nodes() + 1;
+  Machine& machine = world_.add_machine(NodeId(n));
+  auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
+  slot->config = make_config(plan, n);
+  install_drives(plan, n, machine.drives());
+  slot->may_start = !slot->config.joins;
+  if (holds(plan.old_nodes, n)) slot->config.feature_level = old_feature_level(plan);
+  machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
+  machine.disk().set_full_hook([this, s = slot.get()](uint64_t left) { disk_full(*s, left); });
+  slots_.push_back(std::move(slot));
 }
 
 // Some probes say that the node's disk has lost data, or is an old or another one.
@@ -315,6 +319,8 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   observe::Log(runtime.clock(), slot.config.id, observe::Level::kInfo, log_)
       .error("node", "exits", {{"why", ended.to_string()}});
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
+  const bool refused = ended.is(Code::kRefused) || ended.is(Code::kFailedPrecondition);
+  if (slot.unwanted && (refused || ended.ok())) return;
   verdict_.crash(fmt::format("node {} stopped: {}", slot.machine.id().value(), ended.to_string()));
 }
 

@@ -45,12 +45,15 @@ class Cluster {
  public:
   // A set of nodes: bit n - 1 stands for node n.
   using Nodes = uint32_t;
+  static constexpr uint32_t kMaxNodes = 16;  // of a plan
 
   // `log`: receives the nodes' log lines; may be null. The world must be destroyed before the
   // cluster, because its fibers use the cluster while they are unwound.
   Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log);
 
   uint32_t nodes() const { return static_cast<uint32_t>(slots_.size()); }
+  // Adds the machine with the next number. Unless it is a founder, it waits for let_join().
+  void add_node(const Plan& plan);
   Machine& machine(uint32_t node) { return slots_.at(node - 1)->machine; }
   // The node's name, if the plan has names.
   Endpoint s3(uint32_t node) const { return {config(node).listen, kS3Port}; }
@@ -179,8 +182,8 @@ class Cluster {
   }
 
   // The checkers of the replicas assume that no committed entry is ever lost. Before a disaster
-  // that breaks this assumption they are detached from all nodes that start from now on.
-  void stop_observing() { observed_ = false; }
+  // that breaks this assumption they are detached from all nodes.
+  void stop_observing();
   bool is_observed() const { return observed_; }
 
   RaftChecker& raft() { return raft_; }
@@ -199,6 +202,10 @@ class Cluster {
   void let_join(uint32_t node, const std::string& token);
   // A token is valid once, so a node that has used one joins again with the cluster's secret.
   void insert_new_disk(uint32_t node, bool with_data_drives = true);
+  // Whether the others may refuse the node's present disk, so that it may exit.
+  void expect_refusal(uint32_t node, bool expected) { slots_.at(node - 1)->unwanted = expected; }
+  // Puts what an operator does into the trace, and between the nodes' log lines.
+  void log_event(std::string_view text);
   // An operator has accepted that shards go on without their majorities.
   void expect_restarts();
   // The newest that any node has had.
@@ -256,6 +263,7 @@ class Cluster {
     bool may_start = true;  // it does not wait for its join, and has not left for good
     uint32_t refusals = 0;  // starts that have failed since its removal
     bool founds = false;    // it must create a new cluster at its next start
+    bool unwanted = false;  // the others may refuse its disk
   };
   void main(Slot& slot, Runtime& runtime);
   void exited(Slot& slot, Exit how);

@@ -60,6 +60,19 @@ void Cluster::insert_new_disk(uint32_t node, bool with_data_drives) {
   own.secret_key = config(1).secret_key;
 }
 
+void Cluster::stop_observing() {
+  observed_ = false;
+  for (const auto& slot : slots_)
+    slot->watch.detach();
+}
+
+void Cluster::log_event(std::string_view text) {
+  world_.event(nullptr, "operator", 0, 0, text);
+  if (!log_) return;
+  const double seconds = to_seconds(world_.now().time_since_epoch());
+  log_(observe::Level::kInfo, fmt::format("operator at {:.3f} s: {}", seconds, text));
+}
+
 void Cluster::expect_restarts() {
   raft_.expect_restarts(
       [this](NodeId id, GroupId group) {

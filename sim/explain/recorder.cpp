@@ -8,6 +8,7 @@
 #include "shard/placement.h"
 #include "sim/explain/schedule_recorder.h"
 #include "sim/explain/words.h"
+#include "sim/oracle/history/steps.h"
 #include "sim/rigs/raft/schedule.h"
 #include "sim/workload/keys.h"
 
@@ -44,7 +45,7 @@ void Recorder::on_event(std::string_view line) {
 }
 
 size_t Recorder::nodes() const {
-  if (plan_.schedule.empty()) return plan_.nodes;
+  if (plan_.schedule.empty()) return std::max(plan_.nodes, last_joiner(plan_.history));
   return plan_.rig == raft::sim::kRig.name ? raft::sim::nodes_of(plan_.schedule) : 1;
 }
 
@@ -260,7 +261,7 @@ void Recorder::traced(const Trace::Entry& entry) {
   } else if (entry.kind == "pause") {
     processes.add({now(), entry.machine, 2, number(entry.a / 1000), text("")});
   } else if (entry.kind == "net.block" || entry.kind == "net.unblock") {
-    if (entry.a > plan_.nodes || entry.b > plan_.nodes) return;  // a client, or an old address
+    if (std::max(entry.a, entry.b) > nodes()) return;  // a client, or an old address
     cuts.add({now(), number(entry.a), number(entry.b), entry.kind == "net.block" ? 1 : 0});
   } else if (entry.kind == "net.heal") {
     cuts.add({now(), 0, 0, 0});

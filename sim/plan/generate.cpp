@@ -5,6 +5,7 @@
 #include "sim/plan/draw_capacity.h"
 #include "sim/plan/draw_drill.h"
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/draw_history.h"
 #include "sim/plan/draw_membership.h"
 #include "sim/plan/draw_oracle.h"
 #include "sim/plan/draw_reactions.h"
@@ -311,10 +312,11 @@ Plan generate(uint64_t seed, const Scenario& given) {
   plan.host_schedules = draw_site_schedules(root.stream("hosts"), given, given.host_schedules, 8);
   if (given.ops == 0 && plan.cluster_schedules() > 0) return plan;
   Scenario asked = given;
+  const bool has_history = choose_history(root.stream("has history"), asked);
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
   if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);
   const Theme theme = draw_theme(root.stream("theme"), asked);
-  const Workloads workloads = draw_workloads(seed, theme, asked);
+  const Workloads workloads = has_history ? Workloads() : draw_workloads(seed, theme, asked);
   const Scenario scenario =
       with_focus(root.stream("aims"), with_theme(theme, with_workloads(workloads, theme, asked)));
   Rng rng = root.stream("plan");
@@ -391,6 +393,7 @@ Plan generate(uint64_t seed, const Scenario& given) {
   draw_rounds(root.stream("rounds"), plan);
   draw_drill(root.stream("drill"), scenario, plan);
   draw_final_repair(root.stream("final repair"), scenario, plan);
+  if (has_history) draw_history(root.stream("history"), scenario, plan);
   return plan;
 }
 

@@ -330,6 +330,8 @@ struct Plan {
   // or, with 1, a disk goes back in time while the only other copy of its last writes is away.
   uint32_t lost_disks = 0;
   uint32_t old_disk = 0;
+  // Losses, replacements and returns of machines under load: see sim/oracle/history/steps.h.
+  std::vector<std::string> history;
   // Bit set: the nodes that run at the end, with a majority of the voters of every shard. The
   // others stay dead or isolated. 0: all but one drawn from the seed (of three or more).
   uint32_t core = 0;
@@ -467,6 +469,8 @@ struct Scenario {
   uint32_t buggify = kDrawn;  // percent of active points
   uint32_t names = kDrawn;    // as in Plan
   uint32_t oracle = kDrawn;   // percentage of the suitable plans that have an oracle
+  // Percentage of the suitable plans that have a Plan::history.
+  uint32_t histories = kDrawn;
   std::string faults =
       "crash,power,power_all,stop,upgrade,pause,slow_cpu,clock,read_error,write_error,sync_error,"
       "full,"

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/plan/draw_history.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -153,6 +155,8 @@ Status check_limits(const Plan& plan) {
   };
   if (plan.oracle == 0 && plan.lost_objects + plan.lost_disks + plan.old_disk != 0)
     return refuse("lost_objects, lost_disks and old_disk need \"oracle 1\"");
+  if (!plan.history.empty() && !suits_history(plan))
+    return refuse("a history needs an unchanged cluster with sound disks, and no data drives");
   const bool numbers =
       plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 65536 &&
       plan.buckets >= 1 && plan.buckets <= 1000 && plan.clients >= 1 && plan.clients <= 200 &&

@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -332,6 +333,10 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
   }
   if (w[0] == "setup") return parse_setup(w, plan.setups.emplace_back());
   if (w[0] == "hold") return parse_hold(w, plan.holds.emplace_back());
+  if (w[0] == "history" && w.size() > 1) {
+    plan.history.push_back(fmt::format("{}", fmt::join(w.begin() + 1, w.end(), " ")));
+    return true;
+  }
   if (w.size() != 2) return false;
   if (w[0] == "seed") return number(w[1], plan.seed);
   if (w[0] == "kv") return value_of(engine_names(), w[1], plan.kv);
@@ -390,6 +395,8 @@ std::string Plan::encode() const {
     out += fmt::format("hold {} {} {} {} {} {}\n", h.sites, h.percent, h.salt, h.every_ms,
                        h.longest_ms, name_of(then_names(), h.then));
   }
+  for (const std::string& step : history)
+    out += fmt::format("history {}\n", step);
   if (!schedule.empty()) out += fmt::format("# {} command\n", rig);
   for (const std::string& command : schedule)
     out += fmt::format("{} {}\n", rig, command);
@@ -431,7 +438,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 47> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 48> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -457,6 +464,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"reactors", &reactors},
        {"budget", &budget},
        {"oracle", &oracle},
+       {"histories", &histories},
        {"puts", &puts},
        {"gets", &gets},
        {"heads", &heads},
@@ -530,7 +538,8 @@ Status Scenario::check() const {
       shards_min <= shards_max && shards_max <= 65536 && clients >= 1 && clients <= 200 &&
       duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
       (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
-      schedules <= 1'000'000 && (site_schedules <= 1000 || site_schedules == kDrawn) &&
+      (histories <= 100 || histories == kDrawn) && schedules <= 1'000'000 &&
+      (site_schedules <= 1000 || site_schedules == kDrawn) &&
       (remote_schedules <= 1000 || remote_schedules == kDrawn) &&
       (host_schedules <= 1000 || host_schedules == kDrawn) && (names <= 1 || names == kDrawn) &&
       puts != 0 && users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&

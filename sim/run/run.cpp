@@ -24,6 +24,7 @@
 #include "sim/faults/salvage_drill.h"
 #include "sim/faults/uneven/space_drill.h"
 #include "sim/oracle/checkup.h"
+#include "sim/oracle/history/history.h"
 #include "sim/oracle/supervision.h"
 #include "sim/oracle/survivor_drill.h"
 #include "sim/plan/draw_drill.h"
@@ -142,6 +143,11 @@ class OneRun {
     if (!drill_.complete()) return;
     // These leave other keys and settings behind.
     if (drill_of(plan_) == Drill::kSecrets || drill_of(plan_) == Drill::kServices) return;
+    if (!plan_.history.empty()) {
+      enter("history");
+      faults_.liveness().excuse_all();
+      return run_history(*world_, plan_, cluster_);
+    }
     run_checkup(*world_, plan_, cluster_, present_);
     Cluster::Nodes all = cluster_.everybody();
     if (plan_.final_repair != 0 && !verdict_.violated()) {

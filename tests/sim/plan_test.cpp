@@ -7,6 +7,7 @@
 
 #include "sim/plan/plan.h"
 
+#include "sim/oracle/history/steps.h"
 #include "sim/plan/draw_oracle.h"
 
 namespace drumlin::sim {
@@ -86,6 +87,23 @@ TEST(Plan, SomeHaveAnOracleAndOnlyFaultsThatItUnderstands) {
   EXPECT_LT(plans, 150);
   for (const auto& [kind, count] : seeds)
     EXPECT_GT(count, plans / 8) << word_of(kind);
+}
+
+TEST(Plan, AFewHaveAHistoryOfValidSteps) {
+  size_t histories = 0;
+  for (uint64_t seed = 1; seed <= 400; ++seed) {
+    const Plan plan = generate(seed, Scenario{});
+    if (plan.history.empty()) continue;
+    ++histories;
+    EXPECT_EQ(Plan::decode(plan.encode()).value(), plan) << "seed " << seed;
+    for (const std::string& step : plan.history)
+      EXPECT_TRUE(HistoryStep::parse(step).has_value()) << step;
+  }
+  EXPECT_GT(histories, 8u);
+  EXPECT_LT(histories, 40u);
+  for (const char* wrong : {"", "lose", "lose 0", "lose 17", "wait", "heal 1", "slow 2", "fly 1"})
+    EXPECT_FALSE(HistoryStep::parse(wrong).has_value()) << wrong;
+  EXPECT_FALSE(Plan::decode("drumlin-plan 1\nsync never\nhistory lose 1\n").ok());
 }
 
 TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
