@@ -94,6 +94,29 @@ TEST(Hosts, FewerCopiesKeepTheVotersThatAnswer) {
   }
 }
 
+// Five voters on three hosts in every way, of which the last one or two are silent.
+TEST(Hosts, FewerCopiesKeepNoSilentVoterInAnyLayout) {
+  MovingCluster five(5, 4);
+  ASSERT_TRUE(set_factor(five.registry, 5).ok());
+  five.settle();
+  for (uint64_t number = 0; number < 243 * 8; ++number) {
+    uint64_t rest = number;
+    const auto choose = [&](uint64_t ways) { return std::exchange(rest, rest / ways) % ways; };
+    MovingCluster cluster = five;
+    const NodeId first_silent(4 + choose(2));
+    const bool dead = choose(2) == 1;
+    for (auto& [id, node] : cluster.registry.nodes) {
+      node.host = std::to_string(choose(3));
+      cluster.load.nodes.at(id).up = id < first_silent;
+      if (dead && id >= first_silent) node.state = NodeRecord::State::kDead;
+    }
+    ASSERT_TRUE(set_factor(cluster.registry, 1 + (2 * choose(2))).ok());
+    cluster.settle();
+    for (const ShardRecord& shard : cluster.registry.shards)
+      ASSERT_LT(*shard.voters.rbegin(), first_silent) << number;
+  }
+}
+
 TEST(Hosts, CommandsCountHosts) {
   const auto cluster = [](std::string_view layout) { return on_hosts(1, layout).registry; };
   Registry registry = cluster("aaabb");
