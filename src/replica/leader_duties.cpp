@@ -90,7 +90,11 @@ void Expirer::tick() {
 
 void DateCorrector::watch() {
   const ClusterTime* const clocks = shard_.loop.clocks();
-  if (clocks == nullptr) return;
+  // The next state may have another date, whose wait begins when it arrives.
+  if (clocks == nullptr || shard_.core.state_lost()) {
+    ahead_since_ = kNever;
+    return;
+  }
   const ClusterTime::Now now = clocks->now();
   const Duration ahead = shard_.applier.time().date - now.time;
   const Instant instant = shard_.services.runtime.clock().now();

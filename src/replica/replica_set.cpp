@@ -175,6 +175,7 @@ void ReplicaSet::tick() {
       });
       for (auto& [id, group] : groups_) {
         if (group->life().vacant()) {
+          group->run_duties();  // so that they forget the replica that was here
           leads.push_back(false);
           continue;
         }

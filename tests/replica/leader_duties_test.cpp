@@ -110,6 +110,7 @@ struct DateCorrectorTest : DutyTest {
           if (peers_answer) peer.answered(now, now, world.clock().wall());
         }
         time.look();
+        core.set_state_lost(second == refilled_at_second);
         corrector.watch();
         if (second >= leads_from_second) corrector.tick();
       }
@@ -119,6 +120,7 @@ struct DateCorrectorTest : DutyTest {
 
   const ClusterTime* clocks() const override { return &time; }
 
+  int refilled_at_second = -1;
   std::array<rpc::PeerClock, 2> peers;
   ClusterTime time{
       world, world.observer(), NodeId(1), {{NodeId(2), &peers.at(0)}, {NodeId(3), &peers.at(1)}}};
@@ -130,6 +132,11 @@ TEST_F(DateCorrectorTest, CorrectsTheDateIfAMajorityOfClocksAgrees) {
 
 TEST_F(DateCorrectorTest, ANewLeaderCountsItsTimeAsAFollower) {
   EXPECT_EQ(corrections(/*peers_answer=*/true, /*leads_from_second=*/59), 1);
+}
+
+TEST_F(DateCorrectorTest, ARefilledReplicaWaitsAgain) {
+  refilled_at_second = 50;
+  EXPECT_EQ(corrections(/*peers_answer=*/true, /*leads_from_second=*/51), 0);
 }
 
 TEST_F(DateCorrectorTest, DoesNotTrustTheLeadersClockAlone) {
