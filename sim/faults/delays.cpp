@@ -1,5 +1,7 @@
 #include "sim/faults/delays.h"
 
+#include "replica/transport/wire.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -28,6 +30,9 @@ bool MessageHolds::strike(const Fault& fault) {
 }
 
 Duration MessageHolds::delay_of(NodeId sender, MessageKind kind) {
+  // A plan that holds proposals holds all of them.
+  if (kind.family != MessageKind::Family::kRaft && kind.number == rpc::kUnlock)
+    kind.number = replica::ProposeRequest::kKind.number;
   for (Hold& hold : holds_) {
     if (hold.sender != sender || hold.kind != kind || world_.now() >= hold.until) continue;
     if (!hold.felt) world_.counters().effective("hold_messages");

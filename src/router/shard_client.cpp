@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "replica/transport/unlock.h"
 #include "runtime/fan_out.h"
 #include "runtime/spans.h"
 
@@ -358,6 +359,12 @@ Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer 
     return Status(Code::kInvalidArgument, "the request writes too much to one shard: send several");
   }
   if (node == origin_.node) return local_.propose(shard, std::move(command), deadline);
+  if (replica::leads_to_unlock(command.view())) {
+    replica::UnlockRequest unlock{
+        {shard, std::string(command.view()), deadline - runtime_.clock().now()}};
+    Result<std::string> reply = nodes_.call(node, std::move(unlock), deadline);
+    if (!reply.is(Code::kUnsupported)) return reply;  // earlier releases do not know that request
+  }
   return nodes_.call(
       node, replica::ProposeRequest{shard, std::move(command), deadline - runtime_.clock().now()},
       deadline);

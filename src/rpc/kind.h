@@ -29,4 +29,15 @@ struct Kind {
   bool versioned;
 };
 
+// The number of the request that unlocks keys (replica/transport/unlock.h).
+inline constexpr uint8_t kUnlock = 33;
+
+// Each rank of requests has limits of its own, because it may wait for the ranks before it. Writes
+// and reads wait for an unlock, whose entry may wait for chunks or a snapshot.
+enum class Rank : uint8_t { kPrompt, kUnlocking, kOther };
+
+constexpr Rank rank_of(uint8_t number, bool prompt) {
+  return prompt ? Rank::kPrompt : number == kUnlock ? Rank::kUnlocking : Rank::kOther;
+}
+
 }  // namespace drumlin::rpc

@@ -76,7 +76,8 @@ Peer::Peer(Runtime& runtime, observe::Observer observer, const Identity& self,
       options_(options),
       pauses_(runtime.random().stream("peer-busy/" + node.to_string())),
       waiting_(runtime),
-      prompt_(runtime) {
+      prompt_(runtime),
+      unlocking_(runtime) {
   options_.requests = runtime.buggify("rpc.few_calls", options_.requests, size_t{1}, size_t{8});
   options_.queue_bytes =
       runtime.buggify("rpc.small_queue", options_.queue_bytes, size_t{1} << 12, size_t{1} << 18);
@@ -197,7 +198,8 @@ Result<Blob> Peer::call_once(Kind kind, Rope payload, Instant deadline, bool& bu
   LaneState& state = lane_for(kind);
   Frame frame{FrameType::kRequest, kind.number, Code::kOk, 0, std::move(payload)};
   const size_t bytes = frame.wire_bytes();
-  Load& load = kind.prompt ? prompt_ : waiting_;
+  const Rank rank = rank_of(kind.number, kind.prompt);
+  Load& load = rank == Rank::kPrompt ? prompt_ : rank == Rank::kUnlocking ? unlocking_ : waiting_;
   if (Status turn = await_turn(load, state, bytes, deadline); !turn.ok()) {
     busy = state.frames != nullptr && is_full(state);
     return turn;
@@ -460,6 +462,7 @@ void Peer::fail_calls(const LaneState& lane, const Status& sent_status) {
   }
   waiting_.turns.notify_all();
   prompt_.turns.notify_all();
+  unlocking_.turns.notify_all();
 }
 
 }  // namespace drumlin::rpc

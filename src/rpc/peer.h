@@ -49,7 +49,7 @@ struct PeerOptions {
   size_t queue_bytes = 64u << 20;
   // Limits of concurrent calls: number, and bytes of their frames; further calls wait. At most what
   // the other side's Server accepts (ServerOptions), so that no bodies are sent only to be refused.
-  // Prompt requests (kind.h) have the same limits again.
+  // Each Rank (kind.h) has these limits for itself.
   size_t requests = 512;
   size_t request_bytes = 256u << 20;
   BufferPool buffers = {};  // for replies
@@ -71,7 +71,7 @@ class Peer final : public Channel {
 
   NodeId node() const { return node_; }
   bool connected(Lane lane) const override;
-  size_t calls_in_progress() const { return waiting_.calls + prompt_.calls; }
+  size_t calls_in_progress() const { return waiting_.calls + prompt_.calls + unlocking_.calls; }
   size_t queued_bytes() const;  // on all lanes
   // The peer's clock, known from its answers to our pings.
   const PeerClock& clock() const { return clock_; }
@@ -123,6 +123,7 @@ class Peer final : public Channel {
   uint64_t next_call_ = 1;
   Load waiting_;
   Load prompt_;
+  Load unlocking_;
   Cancellation stopping_;
   bool started_ = false;
   bool takes_chunk_lane_ = false;  // said the peer in its last handshake

@@ -321,7 +321,7 @@ void Server::take_request(const std::shared_ptr<Connection>& connection, Receive
 std::shared_ptr<Server::Admission> Server::admit(NodeId peer, const ReceivedFrame& request) {
   const bool prompt = handler_.is_prompt(request.kind);
   const size_t bytes = request.wire_bytes();
-  std::shared_ptr<Load>& load = loads_[{peer, prompt}];
+  std::shared_ptr<Load>& load = loads_[{peer, rank_of(request.kind, prompt)}];
   if (load == nullptr) load = std::make_shared<Load>();
   if (runtime_.scheduler().crowded() || (!prompt && crowded())) return nullptr;
   if (load->requests > 0 && (load->requests >= options_.peer_requests ||

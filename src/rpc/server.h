@@ -38,7 +38,7 @@ struct ServerOptions {
   // Limits for one peer, over all its connections, including closed ones whose requests still run.
   // Beyond a limit, requests are answered with kUnavailable without calling the handler, and
   // reading continues, because entries share the lane. A single request is always accepted. A
-  // request counts until its reply is written. Prompt requests have the same limits again.
+  // request counts until its reply is written. Each Rank (kind.h) has these limits for itself.
   size_t peer_requests = 512;
   size_t peer_request_bytes = 256u << 20;             // frames of those requests
   size_t max_reply_bytes_per_connection = 64u << 20;  // unwritten; beyond it further requests wait
@@ -101,7 +101,7 @@ class Server {
   std::map<uint64_t, Stream*> streams_;             // in a handshake or join, by arrival
   std::map<uint64_t, PendingHandshake> strangers_;  // those that have not proven the secret
   std::map<std::pair<NodeId, uint8_t>, Connection*> conversations_;  // by peer and lane
-  std::map<std::pair<NodeId, bool>, std::shared_ptr<Load>> loads_;   // true: of prompt requests
+  std::map<std::pair<NodeId, Rank>, std::shared_ptr<Load>> loads_;
   observe::Counter& refused_;
   uint64_t next_connection_ = 0;
   Instant crowded_until_{};  // crowded()

@@ -262,7 +262,7 @@ TEST_F(CallsTest, BeyondTheLimitOfBytesWaitForTheirTurn) {
 }
 
 // A write may wait for a chunk that the other side has to read from here.
-TEST_F(CallsTest, PromptOnesDoNotWaitForOthers) {
+TEST_F(CallsTest, PromptOnesAndUnlocksDoNotWaitForOthers) {
   options.requests = server_options.peer_requests = 1;
   echo.prompt = kEcho;
   run([&] {
@@ -274,6 +274,7 @@ TEST_F(CallsTest, PromptOnesDoNotWaitForOthers) {
     });
     world.scheduler().yield();
     EXPECT_TRUE(call(kEcho, "x", 1s).ok());
+    EXPECT_TRUE(call(kUnlock, "x", 1s).ok());
     (void)done.wait();
   });
 }

@@ -32,7 +32,7 @@ class Node::PeerChannel final : public rpc::Channel {
   }
   Result<Blob> call(rpc::Kind kind, Rope payload, Instant deadline) override {
     if (!connected(rpc::Lane::kBulk)) return Status(Code::kUnavailable, "no connection");
-    if (kind.number == replica::ProposeRequest::kKind.number) {
+    if (kind.number == replica::ProposeRequest::kKind.number || kind.number == rpc::kUnlock) {
       DRUMLIN_ASSIGN(const auto request, replica::ProposeRequest::decode(payload.joined()));
       DRUMLIN_ASSIGN(std::string reply,
                      node_.send_command(peer_, request.shard, request.command.view(), deadline));

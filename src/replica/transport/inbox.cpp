@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "replica/transport/unlock.h"
 #include "shard/command.h"
 #include "shard/query.h"
 
@@ -15,6 +16,7 @@ Inbox::Inbox(const Parts& parts)
           "Entries of other leaders dropped because our log's queue or our disk was full")) {
   rpc::Nodes& nodes = parts.services.nodes;
   nodes.serve<ProposeRequest>(std::bind_front(&Inbox::propose, this));
+  nodes.serve<UnlockRequest>(std::bind_front(&Inbox::propose, this));
   nodes.serve<QueryRequest>(std::bind_front(&Inbox::query, this));
   nodes.serve<SnapshotPart>(std::bind_front(&Inbox::take_snapshot, this));
   nodes.serve<StoreChunk>([this](const StoreChunk& chunk) { return parts_.chunks.store(chunk); });
