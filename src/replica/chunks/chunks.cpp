@@ -148,7 +148,11 @@ void Chunks::drives_changed() {
 Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   const auto group = groups_.find(GroupId(id.shard));
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
-  if (group->second->life().vacant()) return Status(Code::kFailedPrecondition, "not a replica");
+  if (group->second->life().vacant()) {
+    // A stray is like a copy on a drive that is away: it cannot be served, but may come back.
+    return Status(read_stray(id).ok() ? kOnAbsentDrive : Code::kFailedPrecondition,
+                  "not a replica");
+  }
   // The shard's present history may have another body under this number.
   if (group->second->life().set_aside())
     return Status(Code::kUnavailable, wal::Loss::kSetAsideText);

@@ -15,6 +15,22 @@ constexpr Duration kPauseForHolders = 250ms;
 constexpr Duration kLostAfter = 1s;  // if all replicas lack a chunk for so long
 constexpr Duration kReadTime = 3s;   // timeout of one node
 
+// A node that the shard has left keeps its copy until the voters have the body (copies/strays.h).
+// Its bytes are not served, as only a voter can verify them. Returns `lost` if no node has one.
+Status unless_stray(const rpc::Nodes& nodes, const std::vector<NodeId>& asked,
+                    const replica::ReadChunk& wanted, const Status& lost, Instant deadline) {
+  std::vector<NodeId> others = nodes.peers();
+  others.push_back(nodes.self());
+  std::erase_if(others, [&](NodeId node) { return std::ranges::count(asked, node) > 0; });
+  if (others.empty()) return lost;
+  for (const auto& [node, answer] : nodes.call_all(others, wanted, deadline)) {
+    if (answer.is(Code::kFailedPrecondition) || answer.is(Code::kCorrupt)) continue;
+    return {Code::kUnavailable, "no replica has the object's bytes intact, but node " +
+                                    node.to_string() + " may have a copy"};
+  }
+  return lost;
+}
+
 }  // namespace
 
 ChunkClient::ChunkClient(Runtime& runtime, observe::Metrics& metrics,
@@ -71,6 +87,10 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
   const auto note = [&](const Status& failure) {
     if (runtime_.clock().now() < deadline || !why.is(Reason::kTooFewFragments)) why = failure;
   };
+  const auto give_up = [&](const std::vector<NodeId>& asked, const Status& lost) {
+    return unless_stray(nodes_, asked, wanted, lost,
+                        std::min(deadline, after(runtime_.clock(), kReadTime)));
+  };
   for (Instant maybe_there = runtime_.clock().now();;) {
     if (stopping_.cancelled()) return Status(Code::kUnavailable, "this node stops");
     std::vector<NodeId> order = local_.with_holders(replicas_of_[wanted.id.shard], wanted.id.shard);
@@ -96,7 +116,8 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
         note(bytes.status());
         continue;
       }
-      if (bytes.ok() || bytes.is(Code::kCorrupt)) return bytes;
+      if (bytes.ok()) return bytes;
+      if (bytes.is(Code::kCorrupt)) return give_up({node}, bytes.status());
       if (bytes.is(Code::kNotFound)) gone = bytes.status();
       if (bytes.is(Code::kFailedPrecondition)) ++lacking;
       runtime_.probe("router.chunk_elsewhere");
@@ -109,7 +130,8 @@ Result<Blob> ChunkClient::read(NodeId leader, const replica::ReadChunk& wanted, 
     };
     if (runtime_.clock().now() - maybe_there >= kLostAfter &&
         std::ranges::all_of(order, expects_copy))
-      return Status(Code::kCorrupt, "every replica lacks the object's bytes, or has them damaged");
+      return give_up(
+          order, {Code::kCorrupt, "every replica lacks the object's bytes, or has them damaged"});
     if (runtime_.clock().now() + kPause >= deadline) break;
     // Each try asks all nodes of the cluster.
     const Duration pause = why.is(Reason::kTooFewFragments) ? kPauseForHolders : kPause;
