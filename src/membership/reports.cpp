@@ -37,6 +37,7 @@ NodeReport Reports::own() {
     const auto bytes = group->applier().count_bytes();
     size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime), bytes ? applied : LogIndex()};
   }
+  const bool has_damage = parts_.replicas.repair().has_damage();
   // No wait from here on, so that the members are those of this version.
   const replica::Space& space = parts_.replicas.space();
   NodeReport out;
@@ -58,7 +59,8 @@ NodeReport Reports::own() {
   out.lost_bodies = parts_.replicas.repair().bodies_given_up();
   out.looks_for_bodies =
       !parts_.replicas.chunk_upkeep().up_to_date() || parts_.replicas.repair().fetching();
-  out.awaited_bodies = parts_.replicas.repair().bodies_awaited();
+  // A node that is to be removed may have the last intact copy of what is damaged here.
+  out.awaited_bodies = parts_.replicas.repair().bodies_awaited() + (has_damage ? 1 : 0);
   for (const NodeId peer : parts_.nodes.connected_peers())
     out.hears.insert(peer);
   for (const auto& [id, group] : parts_.replicas.groups()) {

@@ -366,6 +366,16 @@ void Repair::copy_damaged(uint32_t shard, uint64_t body) {
   damaged_files_.push_back(bodies::PieceKey{key_of_chunk({shard, body, 0}), 0}.encode());
 }
 
+bool Repair::has_damage() {
+  const auto is_of_replica = [this](const drives::FileId& id) {
+    const auto group = groups_.find(GroupId(id.shard));
+    return id.is_copy() && group != groups_.end() && group->second->life().held();
+  };
+  if (services_.files != nullptr && std::ranges::any_of(services_.files->damaged(), is_of_replica))
+    return true;
+  return tally().waiting > 0 || (has_unrepairable() && !unrepairable().empty());
+}
+
 std::optional<drives::FileId> Repair::damaged_file_of(const std::string& key) const {
   const auto piece = bodies::PieceKey::decode(key);
   if (!piece || piece->body.generation != bodies::BodyKey::kChunks) return std::nullopt;

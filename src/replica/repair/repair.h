@@ -85,6 +85,8 @@ class Repair {
 
   // Damage was found in the file of this copy. Does not yield.
   void copy_damaged(uint32_t shard, uint64_t body);
+  // Whether a replica has a copy or a piece that is known to be damaged. May yield.
+  bool has_damage();
   // Repairs the damaged pieces found so far, and returns how many succeeded. Yields.
   size_t restore_damaged(Instant deadline);
   // Counts since the start.
