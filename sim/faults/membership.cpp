@@ -29,6 +29,19 @@ std::string move_of(const Fault& fault, const placement::Registry& registry) {
                      next_node(fault.a, holders), next_node(fault.b, others));
 }
 
+std::string token_in(const std::string& answer) {
+  return boost::json::parse(answer).at("token").as_string().c_str();
+}
+
+// A restart of shard 0 may lose its last writes. The refusal of the join then asks for a new token.
+bool has_lost_token(World& world, const Cluster& cluster, uint32_t node) {
+  const std::string& token = cluster.config(node).join_token;
+  return !token.empty() && world.chaos().probes().contains("replica.restarted") &&
+         std::ranges::none_of(cluster.registry().tokens, [&](const auto& each) {
+           return token.starts_with(fmt::format("{:016x}", each.first));
+         });
+}
+
 }  // namespace
 
 bool MembershipFaults::strike(const Fault& fault) {
@@ -101,11 +114,15 @@ void MembershipFaults::join(ApiClient& client, uint32_t node, bool with_token) {
     client.runtime.sleep_for(kOperatorPause / 10).ignore();
   std::string token;
   if (with_token && !ended_ && command(client, "POST", "/v1/cluster/tokens", &token))
-    token = boost::json::parse(token).at("token").as_string().c_str();
+    token = token_in(token);
   cluster_.let_join(node, token);
   world_.at(world_.now(), [this, node] { cluster_.boot(node); });
-  while (!cluster_.has_joined(node))
+  while (!cluster_.has_joined(node)) {
+    if (has_lost_token(world_, cluster_, node) &&
+        command(client, "POST", "/v1/cluster/tokens", &token))
+      cluster_.let_join(node, token_in(token));
     client.runtime.sleep_for(kOperatorPause).ignore();
+  }
   world_.counters().effective("join");
 }
 
