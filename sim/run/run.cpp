@@ -54,6 +54,7 @@ namespace {
 
 constexpr Duration kPrepareLimit = 90s;
 constexpr Duration kHealLimit = 60s;
+constexpr Duration kMovePatience = 5min;  // docs/SCALING.md, "Dead nodes"
 constexpr Duration kOvertime = 20s;
 constexpr Duration kTimeHeals = 30s;
 constexpr Duration kStopLimit = 8s;  // slightly more than limits.stop_timeout
@@ -414,7 +415,25 @@ class OneRun {
     return false;
   }
 
+  // Whether a move is to fill a node that stays away, and is never declared dead.
+  bool move_awaits_absent_node(Cluster::Nodes nodes) const {
+    const auto awaits = [&](const placement::ShardRecord& shard) {
+      return shard.moving && std::ranges::any_of(shard.target.all(), [&](NodeId id) {
+               return !shard.voters.contains(id) &&
+                      !Cluster::holds(nodes, static_cast<uint32_t>(id.value()));
+             });
+    };
+    return plan_.dead_after_ms == 0 && std::ranges::any_of(cluster_.registry().shards, awaits);
+  }
+
   bool converge(Cluster::Nodes& nodes) {
+    if (move_awaits_absent_node(nodes)) {
+      const auto redirected = [&] {
+        complete(nodes);
+        return stuck() || !move_awaits_absent_node(nodes);
+      };
+      until(redirected, world_->now() + kMovePatience);
+    }
     // Limits how often the condition is evaluated, as it is expensive.
     Instant next = world_->now();
     Duration pause = 50ms;
