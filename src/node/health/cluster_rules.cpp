@@ -31,8 +31,6 @@ bool can_change_without(const Facts& facts, NodeId node) {
 // those that only the lost node may have. `replace` must name all nodes that are away.
 std::string next_for_lost_node(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
-  if (registry.nodes.at(node).state == NodeState::kJoining)
-    return fmt::format("`drumlin admin remove {}`", node.value());
   placement::Nodes others = registry.active();
   std::erase_if(others, [&](NodeId each) { return facts.away.contains(each); });
   const bool has_majorities =
@@ -68,10 +66,36 @@ std::string absent_host_text(const Facts& facts, NodeId node) {
   return fmt::format("; no node of host \"{}\" answers", host);
 }
 
+// Such a node may be running: it opens its peer port only after shard 0 has granted the join. Its
+// removal needs shard 0 too. This registry may be outdated, so only its disk shows it is empty.
+Finding unfinished_join(const Facts& facts, NodeId node) {
+  const placement::Nodes& voters = facts.registry->shards.at(0).voters;
+  placement::Nodes absent = voters;
+  std::erase_if(absent, [&](NodeId voter) { return !facts.away.contains(voter); });
+  const std::string next =
+      2 * absent.size() < voters.size()
+          ? fmt::format(
+                "start it, or see in its log what it waits for. If it is no longer wanted: "
+                "`drumlin admin remove {}`",
+                node.value())
+          : fmt::format(
+                "start {0}, and keep node {1} running: a join needs shard 0. Only if the disks of "
+                "all other absent nodes are lost for good, and node {1} has no file named "
+                "superblock: stop it, and run `drumlin admin replace {2}`",
+                nodes_text(absent), node.value(), nodes_arguments(facts.away));
+  return {
+      unreachable_text(node) + ", and has not finished its join" + absent_host_text(facts, node),
+      "none", next};
+}
+
 void node_unreachable(const Facts& facts, Findings& out) {
   if (!facts.disk_admitted) return;  // the first start is a condition of its own
   for (const NodeId node : facts.away) {
     if (!facts.registry->nodes.contains(node)) continue;
+    if (facts.registry->nodes.at(node).state == NodeState::kJoining) {
+      out.push_back(unfinished_join(facts, node));
+      continue;
+    }
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
     out.push_back({fmt::format("{}{}{}", unreachable_text(node),
                                dead ? ", and has been silent so long that it is emptied" : "",

@@ -24,7 +24,10 @@ void starting(const Facts& facts, Findings& out) {
       own->second.state == placement::NodeRecord::State::kJoining) {
     out.push_back({fmt::format("joining: the leader of shard 0 has not reached this node at {} yet",
                                facts.peer_address),
-                   effect, "open its peer port, or correct node.advertise", kNotReady});
+                   effect,
+                   "open its peer port, or correct node.advertise; `drumlin admin doctor` on "
+                   "another node shows whether shard 0 is down",
+                   kNotReady});
     return;
   }
   out.push_back({facts.waits_for.empty()

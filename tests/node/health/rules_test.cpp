@@ -346,6 +346,17 @@ TEST(HealthRules, ANodeThatIsDownAndDrainedNeedNotStart) {
   }
 }
 
+TEST(HealthRules, AnUnfinishedJoinWaitsForShardZero) {
+  WellNode node;
+  node.registry.nodes[NodeId(4)].state = NodeState::kJoining;
+  const auto advice = [&] { return judge(node.facts, "node_unreachable").back().next; };
+  node.lose({4});
+  EXPECT_PRED2(says, advice(), "`drumlin admin remove 4`");
+  node.lose({2, 3, 4});
+  EXPECT_PRED2(says, advice(), "start nodes 2, 3");
+  EXPECT_PRED2(says, advice(), "`drumlin admin replace 2 3 4`");
+}
+
 TEST(HealthRules, WithoutMajoritiesTheAdviceIsNoDrain) {
   WellNode node(6, 1);
   node.lose({4});
