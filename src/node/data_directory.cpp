@@ -134,6 +134,7 @@ Status DataDirectory::open_log(const InitialDisk& found, const replica::Voters& 
     return lost.torn ? note_torn_end(lost, voters) : logs.hole(lost, reread);
   };
   DRUMLIN_ASSIGN(wal, wal::Wal::open(runtime_, observer_, options, visit, hole));
+  if (!has_last_copy()) logs.allow_lost_marks();
   DRUMLIN_TRY(logs.finish());
   observer_.log.info("wal", "log read",
                      {{"records", logs.records()},

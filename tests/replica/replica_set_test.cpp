@@ -190,6 +190,22 @@ TEST_F(ReplicaSetTest, AfterTwoLossesTheLaterEndOfTheLogCounts) {
   }
 }
 
+TEST_F(ReplicaSetTest, ALogWhoseOnlyMarkWasTornBeginsAtTheState) {
+  before_open = [&](RecoveredLogs& /*logs*/) {
+    const raft::Entry entry{Term(1), LogIndex(1), raft::EntryKind::kCommand, Blob(command_of(1))};
+    std::string reply;
+    ASSERT_TRUE(Applier::open(*services, 0).value()->try_apply(entry, reply).ok());
+    storage->meanwhile(0s, [&] {
+      const auto record_torn_end = [](wal::Superblock& block) {
+        block.losses[GroupId(0)].mark = 1;
+      };
+      ASSERT_TRUE(storage->superblock().change(record_torn_end).ok());
+    });
+  };
+  ASSERT_NO_FATAL_FAILURE(open(1, {NodeId(1), NodeId(2)}));
+  EXPECT_EQ(set->group(0)->core().log().start(), LogIndex(1));
+}
+
 TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {
   open(2, {NodeId(1), NodeId(2)});
   receive(0, append_of_one(kQueueBytes));

@@ -166,7 +166,10 @@ raft::Damage OpeningGroups::damage_of(GroupId id) const {
 Result<std::unique_ptr<Group>> OpeningGroups::open(GroupId id, std::unique_ptr<Applier> applier,
                                                    raft::Log log) {
   DRUMLIN_TRY(adopt_snapshot(id, *applier, log));
-  if (services_.options.log_may_be_short) DRUMLIN_TRY(adopt_state(id, *applier, log));
+  // The log of an idle shard is only a mark, which a torn tail may have taken.
+  const bool lost_its_mark = log.last_index() == LogIndex() && damage_of(id).mark != 0;
+  if (services_.options.log_may_be_short || lost_its_mark)
+    DRUMLIN_TRY(adopt_state(id, *applier, log));
   DRUMLIN_TRY(check_state(id, *applier, log));
   // Entries that a restart record has invalidated would keep their files for ever.
   services_.wal.cut(id,

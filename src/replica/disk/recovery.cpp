@@ -181,6 +181,14 @@ void RecoveredLogs::close_hole(Group& group) {
   group.begins_nowhere = group.after_hole = false;
 }
 
+void RecoveredLogs::allow_lost_marks() {
+  for (auto& [id, group] : groups_) {
+    if (!group.begins_nowhere || group.log.start() <= group.base.applied) continue;
+    group.marks_lost = true;
+    if (group.result.where.empty()) group.result.where = "the beginning of the log";
+  }
+}
+
 Status RecoveredLogs::finish() {
   for (auto& [id, group] : groups_) {
     close_hole(group);

@@ -58,6 +58,9 @@ class RecoveredLogs {
   Status visit(const wal::Record& record);
   // Handles a hole, but not a torn tail. Yields. Errors are those of `reread`.
   Status hole(const wal::Hole& hole, const wal::Wal::Reread& reread);
+  // Call before finish() if other replicas can restore a log. Marks may have been cut as a torn tail,
+  // at any earlier start. A log whose beginning the kv does not know either then counts as lost.
+  void allow_lost_marks();
   // Call after the last record. kCorrupt if entries are missing at the start of a log and no hole
   // explains it.
   Status finish();

@@ -136,6 +136,20 @@ TEST(RecoveredLogs, ALogThatWasCutBeginsWhereAMarkSays) {
   }
 }
 
+TEST(RecoveredLogs, ALogWithoutMarkAndStateIsLostIfOthersCanRestoreIt) {
+  for (const uint64_t applied : {0U, 5U}) {
+    const std::map<GroupId, RecoveredLogs::Base> bases{
+        {GroupId(1), {LogIndex(applied), Term(applied == 0 ? 0 : 1)}}};
+    RecoveredLogs logs(bases, kCache);
+    ASSERT_TRUE(logs.visit(record(1, 6, 2)).ok());
+    logs.allow_lost_marks();
+    ASSERT_TRUE(logs.finish().ok());
+    const RecoveredLog found = logs.take(GroupId(1));
+    EXPECT_EQ(found.lost, applied == 0);
+    EXPECT_EQ(found.lost ? found.known_index : found.log.last_index(), LogIndex(6));
+  }
+}
+
 // What group 1 makes of a log with a hole: `kept` is what the kv has applied, all of term 1.
 struct Holed {
   const char* name;
