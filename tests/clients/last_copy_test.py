@@ -187,6 +187,12 @@ class Coded(WithDrives):
         self.expect_all_rebuilt()
         self.assertIn("Node 3 is empty", admin(self.first, "drain", 3).stdout)
 
+    def test_replace_counts_the_bodies_of_shards_without_a_leader(self) -> None:
+        self.stop(self.second)
+        dry_run = functools.partial(admin, self.first, "replace", 2, 3, "--dry-run", check=False)
+        wait_until("the disks are silent", lambda: dry_run().returncode == 0)
+        self.assertIn(f"{len(SIZES)} coded bodies have too few fragments", dry_run().stdout)
+
     def test_the_drives_of_a_lost_node_are_adopted(self) -> None:
         shutil.rmtree(self.third.data)
         cost = f"{len(SIZES)} coded bodies have too few fragments"

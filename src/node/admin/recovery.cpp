@@ -4,6 +4,22 @@
 #include "node/admin/admin.h"
 
 namespace drumlin::node {
+namespace {
+
+// The nodes are down, so the leaders already count without their fragments. They also know of
+// failed drives, which `by_slots` does not. But a new leader has not counted yet.
+uint64_t total_unreadable(const membership::Survey& survey, const std::vector<uint64_t>& by_slots) {
+  const replica::CodingReport counted = survey.coding();
+  if (counted.shards >= by_slots.size()) return counted.unreadable_bodies;
+  const auto leaders = survey.leaders(by_slots.size());
+  uint64_t led = 0;
+  uint64_t leaderless = 0;
+  for (size_t shard = 0; shard < by_slots.size(); ++shard)
+    (leaders[shard].second == nullptr ? leaderless : led) += by_slots[shard];
+  return leaderless + std::max(led, counted.unreadable_bodies);
+}
+
+}  // namespace
 
 Result<std::string> RecoveryAdmin::on(const api::AcceptLoss& request) const {
   DRUMLIN_ASSIGN(const std::string loss, recovery.accept_loss(request.shard, request.dry_run));
@@ -15,14 +31,11 @@ Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
   DRUMLIN_ASSIGN(const Replaced replaced,
                  replacement.replace(lost, request.accept_loss, request.dry_run));
-  // The nodes are down, so the leaders already count without their fragments.
-  const uint64_t unreadable_bodies = reports.survey().coding().unreadable_bodies;
-  const boost::json::object out{{"shards", replaced.shards},
-                                {"one_copy", replaced.one_copy},
-                                {"no_copy", replaced.no_copy},
-                                {"restarted", replaced.restarted},
-                                {"unreadable_bodies", unreadable_bodies},
-                                {"loss", replaced.loss}};
+  const uint64_t unreadable = total_unreadable(reports.survey(), replaced.unreadable);
+  const boost::json::object out{
+      {"shards", replaced.shards},       {"one_copy", replaced.one_copy},
+      {"no_copy", replaced.no_copy},     {"restarted", replaced.restarted},
+      {"unreadable_bodies", unreadable}, {"loss", replaced.loss}};
   return boost::json::serialize(out) + "\n";
 }
 

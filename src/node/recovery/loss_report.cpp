@@ -139,15 +139,8 @@ std::string lost_catalogue(const Remains& remains) {
 
 std::string lost_fragments(const placement::Nodes& remaining, const Remains& remains) {
   uint64_t bodies = 0;
-  for (const auto& contents : remains.shards) {
-    if (!contents) continue;
-    for (const shard::StripeSet& set : contents->stripe_sets) {
-      const auto lost = std::ranges::count_if(set.slots, [&](const shard::Slot& slot) {
-        return !remaining.contains(NodeId(slot.holder.node));
-      });
-      if (lost > set.scheme.parity) bodies += set.bodies;
-    }
-  }
+  for (const uint64_t of_shard : unreadable_bodies(remaining, remains))
+    bodies += of_shard;
   if (bodies == 0) return {};
   return fmt::format(
       "  - {} erasure-coded objects or parts, which have too few fragments on the remaining "
@@ -157,6 +150,21 @@ std::string lost_fragments(const placement::Nodes& remaining, const Remains& rem
 }
 
 }  // namespace
+
+std::vector<uint64_t> unreadable_bodies(const placement::Nodes& remaining, const Remains& remains) {
+  std::vector<uint64_t> out;
+  for (const auto& contents : remains.shards) {
+    uint64_t& bodies = out.emplace_back();
+    if (!contents) continue;
+    for (const shard::StripeSet& set : contents->stripe_sets) {
+      const auto lost = std::ranges::count_if(set.slots, [&](const shard::Slot& slot) {
+        return !remaining.contains(NodeId(slot.holder.node));
+      });
+      if (lost > set.scheme.parity) bodies += set.bodies;
+    }
+  }
+  return out;
+}
 
 std::string describe_restarts(const std::vector<ShardRestart>& restarts,
                               const placement::Nodes& remaining_nodes, const Remains& remains) {

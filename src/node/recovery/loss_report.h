@@ -23,6 +23,9 @@ struct Remains {
   std::string own_key;             // if its shard is restarted, and a node has a copy
 };
 
+// By shard: the coded bodies that have too few slots on these nodes.
+std::vector<uint64_t> unreadable_bodies(const placement::Nodes& remaining, const Remains& remains);
+
 // One item for each kind of loss, in lines for people.
 std::string describe_restarts(const std::vector<placement::ShardRestart>& restarts,
                               const placement::Nodes& remaining_nodes, const Remains& remains);

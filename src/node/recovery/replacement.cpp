@@ -169,6 +169,9 @@ Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
   if (out.loss.empty() && parts_.registry.get().coding.changes != 0 && !plan->remaining.empty()) {
     DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan));
   }
+  if (!out.loss.empty() && parts_.registry.get().coding.changes != 0 && !plan->remaining.empty()) {
+    DRUMLIN_ASSIGN(out.unreadable, parts_.recovery.count_unreadable(*plan));
+  }
   out.restarted = plan->restarts.size();
   return plan;
 }

@@ -111,6 +111,8 @@ struct Replaced {
   size_t no_copy = 0;
   size_t restarted = 0;   // shards without a majority that go on on the remaining nodes
   std::string loss = {};  // what is given up, in lines for people
+  // As ShardRecovery::count_unreadable(). May be empty if there are none.
+  std::vector<uint64_t> unreadable = {};
 };
 
 struct CopyCounts {

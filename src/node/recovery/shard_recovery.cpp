@@ -244,6 +244,11 @@ Result<std::string> ShardRecovery::cost_of(const Plan& plan, bool restarts) {
   return describe_restarts(plan.restarts, plan.remaining, remains);
 }
 
+Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) {
+  DRUMLIN_ASSIGN(const Remains remains, gather(plan));
+  return unreadable_bodies(plan.remaining, remains);
+}
+
 Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
   shard::Restart order{restart.term, restart.index,
                        raft::Membership{{restart.host}, {}, restart.learners}.encode()};

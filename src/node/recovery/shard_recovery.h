@@ -83,6 +83,8 @@ class ShardRecovery {
   // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
   // are to wait for new disks instead, and their catalogue is not reconciled.
   Result<std::string> cost_of(const Plan& plan, bool restarts = true);
+  // As unreadable_bodies(), from the best copies, so it needs no leaders. Changes nothing.
+  Result<std::vector<uint64_t>> count_unreadable(const Plan& plan);
   // REQUIRES: all remaining nodes have retired the disks of the lost ones.
   Status carry_out(const Plan& plan);
 
