@@ -40,6 +40,10 @@ raft::Nodes ClusterState::witnesses_of(GroupId group) const {
   return out;
 }
 
+bool ClusterState::is_settled(GroupId group) const {
+  return !parts_.registry.get().shards.at(group.value()).moving;
+}
+
 uint64_t ClusterState::newest_boot(NodeId node) const {
   if (node == parts_.config.id) return parts_.identity.boot;
   // A removed node never returns, so all that it has begun is abandoned.

@@ -30,6 +30,7 @@ class ClusterState final : public replica::ClusterView {
   }
   raft::Nodes witnesses_of(GroupId group) const override;
   uint64_t newest_boot(NodeId node) const override;
+  bool is_settled(GroupId group) const override;
 
  private:
   const Parts parts_;

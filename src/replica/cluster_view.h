@@ -54,6 +54,8 @@ class ClusterView {
   virtual raft::Nodes witnesses_of(GroupId /*group*/) const { return {}; }
   // The highest boot counter of the node that is known here.
   virtual uint64_t newest_boot(NodeId /*node*/) const { return 0; }
+  // Whether the shard has reached its target, so that all its replicas have been filled.
+  virtual bool is_settled(GroupId /*group*/) const { return false; }
 
  protected:
   std::vector<ShardPlacement> placements_;  // by shard

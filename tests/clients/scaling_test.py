@@ -272,6 +272,22 @@ class Commands(unittest.TestCase):
         self.assertTrue(dead.wait_dead(30))
         self.assertIn("was removed from the cluster", dead.log_tail())
 
+    def test_a_replica_without_a_vote_reports_its_lost_state(self) -> None:
+        first = self.start(1)
+        second = join(self.world.cluster, first)
+        wait_until("it is full", lambda: view(second)["nodes"][1]["replicas"] == 16 and not view(second)["moves_left"])
+        self.world.cluster.stop()
+        shutil.rmtree(os.path.join(second.data, "node-1", "kv"))
+        second.start()
+        wait_until("it answers", lambda: bool(admin(second, "status", "--json", check=False).stdout))
+
+        def losses() -> set[str | None]:
+            return {shard.get("lost") for shard in call(self.world, second, "GET", "/v1/status")[0]["shards"]}
+
+        self.assertEqual(losses(), {"the key-value store"})
+        first.start()
+        wait_until("it is restored", lambda: losses() == {None})
+
     def test_five_copies_survive_two_lost_nodes(self) -> None:
         first = self.start(5)
         admin(first, "replicas", 5)

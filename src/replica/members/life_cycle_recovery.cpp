@@ -159,8 +159,13 @@ Status LifeCycle::restart(const shard::Restart& order, Instant deadline) {
 std::string LifeCycle::loss() const {
   if (set_aside()) return wal::Loss::kSetAsideText;
   if (group_.auditor_.state_is_wrong()) return "a state that differed from the other replicas";
-  if (core_.state_lost() && core_.members().votes(services_.options.self))
-    return "the key-value store";
+  if (core_.state_lost()) {
+    const NodeId self = services_.options.self;
+    const ClusterView& cluster = services_.cluster;
+    const bool was_filled =
+        cluster.is_settled(id_) && cluster.placement_of(id_).holders.contains(self);
+    if (core_.members().votes(self) || was_filled) return "the key-value store";
+  }
   if (core_.damage().mark == 0) return {};
   const auto& losses = services_.superblock.get().losses;
   const auto loss = losses.find(id_);
