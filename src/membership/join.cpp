@@ -322,7 +322,8 @@ std::string token_text(const Config& config, uint64_t id) {
 }
 
 Result<Joined> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
-                            const std::string& ring, Cancellation& stop) {
+                            const std::string& ring, Cancellation& stop,
+                            const std::function<void(const Status&)>& on_retry) {
   DRUMLIN_ASSIGN(const JoinCredential credential, credential_of(self.config));
   DRUMLIN_ASSIGN(const Endpoint member, Endpoint::parse(self.config.join));
   const Instant limit = after(self.runtime.clock(), kJoinTimeout);
@@ -336,6 +337,7 @@ Result<Joined> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
         self.runtime.clock().now() >= limit) {
       return why;
     }
+    on_retry(why);
     if (failed_handshakes == 0 && !std::exchange(logged, true))
       self.observer.log.warn("membership", "the join will be tried again",
                              {{"why", why.message()}});

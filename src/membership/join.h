@@ -32,7 +32,8 @@ struct Joined {
 // Joins the cluster at `cluster.join`. Retries for half a minute while that cluster cannot answer.
 // `ring`: the fingerprint of its keys for encryption. Yields. Errors name cause and remedy.
 Result<Joined> request_join(const LocalNode& self, const rpc::Encrypt& encrypt,
-                            const std::string& ring, Cancellation& stop);
+                            const std::string& ring, Cancellation& stop,
+                            const std::function<void(const Status&)>& on_retry);
 
 // Whether the node is to join, or is a sole founder with an empty disk and `cluster.join`. Yields.
 Result<bool> looks_for_cluster(Runtime& runtime, const Config& config);

@@ -1,5 +1,6 @@
 // The steps of a start that get a node into its cluster.
 #include "membership/join.h"
+#include "node/admin/join_status.h"
 #include "node/parts.h"
 #include "node/recovery/commit_file.h"
 
@@ -25,8 +26,12 @@ Status Node::Parts::find_cluster(Cancellation& stop) {
     return {};
   }
   if (!config.joins) config.id = NodeId();
-  DRUMLIN_ASSIGN(joined,
-                 membership::request_join(self, encrypt, configured.ring.fingerprint(), stop));
+  JoinStatus page(self, std::move(listeners.api), configured.tls.get());
+  Result<membership::Joined> granted =
+      membership::request_join(self, encrypt, configured.ring.fingerprint(), stop,
+                               std::bind_front(&JoinStatus::attempt_failed, &page));
+  page.stop();
+  DRUMLIN_ASSIGN(joined, std::move(granted));
   return {};
 }
 

@@ -222,6 +222,19 @@ class Commands(unittest.TestCase):
         self.assert_cannot_join("was used or has expired", words)
         self.check_objects(node)
 
+    def test_a_joining_node_says_what_it_waits_for(self) -> None:
+        first = self.start(1)
+        node = JoinedNode(self.world.cluster, first, token(first), {})
+        self.world.nodes.append(node)
+        first.kill()
+        node.start()
+        wait_until("an attempt has failed", lambda: "will be tried again" in node.log_tail())
+        self.assert_refused("joining: cannot join", first, "status", "--set", f"ports.api={node.api_port}")
+        self.assertEqual(call(self.world, node, "GET", "/health/live"), [{"live": True}])
+        first.start()
+        self.world.cluster.wait_ready()
+        self.check_objects(node)
+
     def test_dangerous_commands_are_refused(self) -> None:
         first = self.start(3)
         self.assert_refused("3 copies need 3 nodes", first, "drain", 2)
