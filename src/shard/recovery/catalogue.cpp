@@ -26,6 +26,7 @@ struct RowsOfBucket {
   BucketRow newest;  // one with the highest epoch
   bool closed = false;
   bool removed = false;
+  bool has_objects = false;
   uint32_t count = 0;
   uint32_t partitions = 0;  // at least
 
@@ -38,6 +39,7 @@ struct RowsOfBucket {
     }
     closed = closed || (row.epoch == newest.epoch && row.state == RowState::kClosed);
     removed = removed || row.state == RowState::kTombstone;
+    has_objects = has_objects || row.usage.objects > 0;
     ++count;
     partitions = std::max(partitions, partition + 1);
   }
@@ -69,8 +71,15 @@ BucketRecord record_from(const std::string& name, const RowsOfBucket& rows, Wall
   out.incarnation = rows.newest.incarnation;
   out.partitions = likely_partitions(name, rows.partitions, shards);
   out.epoch = rows.newest.epoch;
-  // Its creation may not have reached all partitions.
-  out.state = rows.count < out.partitions ? BucketState::kCreating : BucketState::kActive;
+  // Its creation may not have reached all partitions. But a bucket that was in use must not answer
+  // 404 meanwhile. Shards without a copy prove nothing, and get their rows with their restart.
+  uint32_t with_copy = 0;
+  for (uint32_t partition = 0; partition < out.partitions; ++partition) {
+    if (shards[shard_of_partition(name, partition, static_cast<uint32_t>(shards.size()))])
+      ++with_copy;
+  }
+  const bool unfinished = rows.count < with_copy && !rows.has_objects;
+  out.state = unfinished ? BucketState::kCreating : BucketState::kActive;
   out.created = date;
   take_settings(out, rows.newest);
   if (rows.closed || rows.newest.epoch > 1) reopen_after(out, rows);
