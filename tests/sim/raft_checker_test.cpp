@@ -227,7 +227,7 @@ TEST_F(RaftCheckerTest, ADiskThatComesBackWithoutWhatItHeld) {
   EXPECT_EQ(verdict(), "recovery");
 }
 
-constexpr raft::Damage kLost{1, true, {}, {}};
+constexpr raft::Damage kLost{1, raft::LossKind::kCertain, {}, {}};
 
 TEST_F(RaftCheckerTest, ADamagedDiskMayComeBackWithoutIfTheNodeKnows) {
   append(kA, 1, 1, true);
@@ -238,8 +238,7 @@ TEST_F(RaftCheckerTest, ADamagedDiskMayComeBackWithoutIfTheNodeKnows) {
   EXPECT_EQ(verdict(), "fine") << "it was not there before either";
 }
 
-// Seed 5266 of the default mix.
-TEST_F(RaftCheckerTest, NoLeaderIsOwedIfTheLongestLogHasLostItsEndAndAnotherMayHave) {
+TEST_F(RaftCheckerTest, NoLeaderIsOwedIfMostVotersHaveCertainlyLostEntries) {
   const raft::HardState state{Term(1), NodeId()};
   raft::Log longest(1000);
   append(kA, 1, 1, true);
@@ -247,10 +246,11 @@ TEST_F(RaftCheckerTest, NoLeaderIsOwedIfTheLongestLogHasLostItsEndAndAnotherMayH
   checker.damaged(kA);
   checker.recovered(kA, kWatched, state, longest, kLost);
   EXPECT_FALSE(checker.witnesses_lost()) << "the others are whole";
-  checker.recovered(kB, kWatched, state, raft::Log(1000), raft::Damage{1, false, {}, {}});
+  checker.recovered(kB, kWatched, state, raft::Log(1000),
+                    raft::Damage{1, raft::LossKind::kPossible, {}, {}});
+  EXPECT_FALSE(checker.witnesses_lost()) << "a full election passes over a torn tail";
+  checker.recovered(kB, kWatched, state, raft::Log(1000), kLost);
   EXPECT_TRUE(checker.witnesses_lost());
-  append(kC, 1, 1, true);
-  EXPECT_FALSE(checker.witnesses_lost()) << "all can vote for the third";
 }
 
 TEST_F(RaftCheckerTest, ADamagedDiskOfWhichTheNodeKnowsNothing) {

@@ -101,12 +101,12 @@ void SmallGroup::exchange(std::vector<Message> messages, const Nodes& among, siz
 }
 
 bool SmallGroup::elect(NodeId id, const Nodes& reached) {
-  constexpr int kLongestPatience = 10;  // timeouts
+  constexpr int kTimeoutsOfALearner = 10;
   Nodes among = reached;
   among.insert(id);
   for (const NodeId each : among)
     edit(each).core.step_down();  // the leases have run out
-  for (int i = 0; i < kLongestPatience && core(id).role() == Role::kFollower; ++i)
+  for (int i = 0; i < kTimeoutsOfALearner && core(id).role() == Role::kFollower; ++i)
     edit(id).core.tick();
   exchange(complete_writes(id), among, 0);
   return leads(id);
