@@ -57,6 +57,7 @@ nav:
       - METRICS.md
       - API.md
       - LIMITS.md
+      - GUARANTEES.md
       - PERFORMANCE.md
       - source/CHANGELOG.md
   - Internals:

@@ -1,4 +1,4 @@
-// Complete searches of small groups. The large ones take about half an hour:
+// Complete searches of small groups. The large ones take minutes:
 //
 //   raft_test --gtest_also_run_disabled_tests --gtest_filter='*Enumeration.*'
 #include "sim/rigs/raft/enumerate.h"
