@@ -71,19 +71,23 @@ BucketRecord record_from(const std::string& name, const RowsOfBucket& rows, Wall
   out.incarnation = rows.newest.incarnation;
   out.partitions = likely_partitions(name, rows.partitions, shards);
   out.epoch = rows.newest.epoch;
-  // Its creation may not have reached all partitions. But a bucket that was in use must not answer
-  // 404 meanwhile. Shards without a copy prove nothing, and get their rows with their restart.
-  uint32_t with_copy = 0;
-  for (uint32_t partition = 0; partition < out.partitions; ++partition) {
-    if (shards[shard_of_partition(name, partition, static_cast<uint32_t>(shards.size()))])
-      ++with_copy;
-  }
-  const bool unfinished = rows.count < with_copy && !rows.has_objects;
-  out.state = unfinished ? BucketState::kCreating : BucketState::kActive;
+  out.state = BucketState::kCreating;  // until is_created() says otherwise
   out.created = date;
   take_settings(out, rows.newest);
   if (rows.closed || rows.newest.epoch > 1) reopen_after(out, rows);
   return out;
+}
+
+// A creation may not have reached all partitions, but a bucket that was in use must not answer 404.
+// Shards without a copy prove nothing, and get their rows with their restart.
+bool is_created(const BucketRecord& record, const RowsOfBucket& rows,
+                const std::vector<std::optional<Contents>>& shards) {
+  const auto count = static_cast<uint32_t>(shards.size());
+  uint32_t with_copy = 0;
+  for (uint32_t partition = 0; partition < record.partitions; ++partition) {
+    if (shards[shard_of_partition(record.name, partition, count)]) ++with_copy;
+  }
+  return rows.has_objects || rows.count >= with_copy;
 }
 
 void update_record(BucketRecord& record, const RowsOfBucket& rows, Differences& found) {
@@ -199,6 +203,10 @@ Differences reconcile(Catalogue& catalogue, const std::vector<std::optional<Cont
     } else if (records.erase(name) != 0) {
       found.deleted.push_back(name);
     }
+    if (rows.removed) continue;
+    BucketRecord& record = records.at(name);
+    if (record.state == BucketState::kCreating && is_created(record, rows, shards))
+      record.state = BucketState::kActive;
   }
   catalogue.buckets.clear();
   for (auto& [name, record] : records)
