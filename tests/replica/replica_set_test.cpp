@@ -169,6 +169,7 @@ TEST_F(ReplicaSetTest, AfterTwoLossesTheLaterEndOfTheLogCounts) {
     before_open = [&](RecoveredLogs& logs) {
       storage->meanwhile(0s, [&] {
         const auto record_loss = [&](wal::Superblock& block) {
+          block.boot_counter = 2;  // the mark of the second loss
           block.losses[GroupId(0)] = {1, wal::Loss::Cause::kHole, Term(1), LogIndex(first_end),
                                       "wal/x"};
         };
