@@ -179,7 +179,8 @@ class OneNode {
     message.type = raft::MessageType::kAppend;
     message.from = kLeader;
     message.to = kSelf;
-    message.term = kTerm;
+    // After a torn tail the node follows only the leader of a later term.
+    message.term = std::max(kTerm, group(shard).core().damage().term + 1);
     message.index = LogIndex(previous);
     message.log_term = previous == 0 ? Term() : kTerm;
     message.commit = LogIndex(commit);

@@ -47,11 +47,10 @@ TEST(Schedules, EventsAreReported) {
   EXPECT_NE(told.find("1 proposes 1 bytes"), std::string::npos);
 }
 
-// The only replica of a group has certainly lost an entry, and must not lead until an operator
-// decides.
+// The disk of the only replica stays slow, so its vote never becomes durable.
 TEST(Schedules, AFailureIsFoundAndShrunk) {
-  const Schedule schedule = {"cluster 1", "elect 1 1",     "propose 1 a", "persist 1", "tick 1 2",
-                             "crash 1",   "lose 1 keep=0", "propose 1 b", "heal"};
+  const Schedule schedule = {"cluster 1", "elect 1 1", "propose 1 a", "persist 1", "tick 1 2",
+                             "crash 1",   "slow 1",    "propose 1 b", "heal"};
   raft::sim::Totals totals;
   const auto failure = raft::sim::play(schedule, totals);
   ASSERT_TRUE(failure);
