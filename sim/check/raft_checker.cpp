@@ -91,6 +91,8 @@ bool RaftChecker::witnesses_lost() const {
 
 void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& state,
                             const raft::Log& log, const raft::Damage& damage) {
+  if (swapped_.contains({node, group}) && disk_of_(node) > used_disks_[node])
+    begin_new_disk(node, group);
   Replica& replica = groups_[group].replicas[node];
   verdict_.evaluated("recovery");
   const raft::HardState& known = replica.durable_state;
@@ -257,7 +259,7 @@ void RaftChecker::became_leader(NodeId node, GroupId id, Term term, LogIndex las
   }
   const raft::Membership& members = members_of(node, id);
   const auto has_voted = [&](NodeId voter) {
-    const raft::HardState& state = group.replicas[voter].durable_state;
+    const raft::HardState& state = replica_in(group, members, voter).durable_state;
     return state.term > term || (state.term == term && state.vote == node);
   };
   if (!members.has_quorum(has_voted)) {
@@ -315,6 +317,7 @@ void RaftChecker::voted(NodeId node, GroupId group, Term term, NodeId vote) {
   Replica& replica = groups_[group].replicas[node];
   raft::HardState& state = replica.durable_state;
   verdict_.evaluated("vote");
+  used_disks_[node] = std::max(used_disks_[node], disk_of_(node));
   // At its start a replica stores the term of its last entry, if that is later than its own. On an
   // outdated disk this is an old term, but it comes from no other node and gives no vote.
   const bool from_own_log = vote == NodeId() && !replica.log.empty() &&
@@ -363,8 +366,8 @@ void RaftChecker::committed(NodeId node, GroupId id, LogIndex index, Term term, 
 }
 
 void RaftChecker::check_majority(NodeId node, GroupId id, Group& group, LogIndex index, Term term) {
-  const auto holds = [&](NodeId voter) {
-    const Replica& replica = group.replicas[voter];
+  const auto holds_in = [&](const raft::Membership& members, NodeId voter) {
+    const Replica& replica = replica_in(group, members, voter);
     const auto entry = replica.stable.find(index);
     // A leader may count an acknowledgement from before the disk lost the entry. That is why the
     // vote of such a replica does not count.
@@ -376,12 +379,13 @@ void RaftChecker::check_majority(NodeId node, GroupId id, Group& group, LogIndex
   // The leader counts among its latest members, and may have appended the next change since.
   const auto& log = group.replicas[node].log;
   const raft::Membership& members = members_in(group, log, index);
+  const auto holds = std::bind_front(holds_in, std::cref(members));
   if (members.has_quorum(holds)) return;
   const auto next = group.changes.lower_bound({index, Term()});
   if (std::any_of(next, group.changes.end(), [&](const auto& change) {
         const auto own = log.find(change.first.first);
         return own != log.end() && own->second == change.first.second &&
-               change.second.has_quorum(holds);
+               change.second.has_quorum(std::bind_front(holds_in, std::cref(change.second)));
       })) {
     return;
   }

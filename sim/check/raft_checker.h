@@ -16,13 +16,14 @@
 //   durability   at the moment of commit a majority of the group's disks have the entry
 //   recovery     durable data exists after any crash, unless the disk was damaged and the node
 //                knows.
-//   take_over    a replaced disk reports that it has lost everything, and does not vote in a term
-//                in which the lost disk may have voted
+//   take_over    a disk that stands in for a lost one (below the level of named disks) reports that
+//                it has lost everything, and does not vote in a term in which that may have voted
 //   members      a replica starts with the last members in its log; it becomes a voter only with a
 //                state, and deletes its data only after its removal is committed and on its disk
 //   heal         a node that reports its damage as repaired has all committed entries
 //
-// Majorities are those of the members that the entries name, never of the product's own record.
+// Majorities are those of the members that the entries name, never of the product's own record. A
+// member is a disk: what a later disk of its node has or does counts for nothing.
 // Whether the disk has something is read from the simulated platter, not from the code under test.
 #pragma once
 
@@ -93,6 +94,8 @@ class RaftChecker {
     members_in_state_ = std::move(members_in_state);
     on_restart_ = std::move(on_restart);
   }
+  // The id that the node's running process has for its disk. Without this call all are 0.
+  void watch_disks(std::function<DiskId(NodeId)> disk_of) { disk_of_ = std::move(disk_of); }
   // The node's disk is lost for good, or is not any more.
   void set_lost(NodeId node, bool lost) {
     lost ? void(lost_.insert(node)) : void(lost_.erase(node));
@@ -173,7 +176,14 @@ class RaftChecker {
     std::map<LogIndex, Applied> applied;
     std::map<LogIndex, std::optional<std::string>> replies_after_salvage;
     std::map<NodeId, Replica> replicas;
+    // The replicas of replaced disks, by their node and the disk that came next.
+    std::map<std::pair<NodeId, DiskId>, Replica> replaced;
   };
+  // The replica of the disk that `members` name for the node.
+  static Replica& replica_in(Group& group, const raft::Membership& members, NodeId node);
+  // Whether the committed members name a disk that has left the node's machine.
+  bool names_former_disk(GroupId id, NodeId node) const;
+  void begin_new_disk(NodeId node, GroupId id);
   static const raft::Membership& members_in(const Group& group, const std::map<LogIndex, Term>& log,
                                             LogIndex last = LogIndex(UINT64_MAX));
   void check_members(NodeId node, GroupId id, const raft::Log& log);
@@ -190,6 +200,8 @@ class RaftChecker {
   std::map<GroupId, Group> groups_;
   MembersInState members_in_state_;  // null: no restarts are expected
   OnRestart on_restart_;
+  std::function<DiskId(NodeId)> disk_of_ = [](NodeId /*node*/) { return DiskId(); };
+  std::map<NodeId, DiskId> used_disks_;  // the last of each node that has entered a term
   std::set<NodeId> lost_;
   std::set<NodeId> damaged_;
   std::set<NodeId> refused_;  // nodes with another disk, which the other nodes refuse

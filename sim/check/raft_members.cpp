@@ -28,6 +28,25 @@ const raft::Membership& RaftChecker::members_of(NodeId node, GroupId id) const {
   return group.changes.empty() ? group.founders : members_in(group, log(node, id));
 }
 
+RaftChecker::Replica& RaftChecker::replica_in(Group& group, const raft::Membership& members,
+                                              NodeId node) {
+  const auto former = group.replaced.upper_bound({node, members.disk_of(node)});
+  const bool is_replaced = former != group.replaced.end() && former->first.first == node;
+  return is_replaced ? former->second : group.replicas[node];
+}
+
+bool RaftChecker::names_former_disk(GroupId id, NodeId node) const {
+  const auto& replaced = groups_.at(id).replaced;
+  const auto former = replaced.upper_bound({node, members(id).disk_of(node)});
+  return swapped_.contains({node, id}) || (former != replaced.end() && former->first.first == node);
+}
+
+void RaftChecker::begin_new_disk(NodeId node, GroupId id) {
+  Group& group = groups_.at(id);
+  group.replaced.emplace(std::pair(node, disk_of_(node)), std::exchange(group.replicas[node], {}));
+  swapped_.erase({node, id});
+}
+
 std::set<raft::Nodes> RaftChecker::deciding(GroupId id) const {
   std::set<raft::Nodes> out;
   const auto add = [&out](const raft::Membership& members) {
@@ -45,7 +64,7 @@ bool RaftChecker::has_all_committed(NodeId node, GroupId id) const {
   const Group& group = groups_.at(id);
   const auto replica = group.replicas.find(node);
   if (replica == group.replicas.end() || !members(id).contains(node) || doubts(node, id) ||
-      swapped_.contains({node, id})) {
+      names_former_disk(id, node)) {
     return false;
   }
   if (group.committed.empty()) return true;
@@ -55,7 +74,9 @@ bool RaftChecker::has_all_committed(NodeId node, GroupId id) const {
 
 bool RaftChecker::has_lost_majority(GroupId id) const {
   const auto& replicas = groups_.at(id).replicas;
-  const auto is_lost = [this](NodeId node) { return lost_.contains(node); };
+  const auto is_lost = [&](NodeId node) {
+    return lost_.contains(node) || (members(id).contains(node) && names_former_disk(id, node));
+  };
   // A replica that has lost entries may need the lost one for an election. That justifies
   // a restart, but is no reason to spare a node.
   const bool may_restart = members_in_state_ != nullptr;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "node/parts.h"
+#include "placement/disks.h"
 #include "sim/check/stored_bodies.h"
 
 namespace drumlin::sim {
@@ -20,7 +21,9 @@ bool has_step(const Plan& plan, std::string_view prefix) {
 RegistryChecker::RegistryChecker(World& world, const Plan& plan, Cluster& cluster,
                                  AppliedCommands& commands)
     : world_(world), plan_(plan), cluster_(cluster) {
-  if (!plan.changes_members() && plan.history.empty()) return;
+  if (!plan.changes_members() && plan.history.empty() &&
+      !(plan.has(FaultKind::kNewDisk) && plan.survivor == 0))
+    return;
   if (has_step(plan, "replicas 1")) min_copies_ = 1;
   for (const Fault& fault : plan.faults) {
     if (fault.kind == FaultKind::kReplicas && fault.b == 1) min_copies_ = 1;
@@ -54,6 +57,12 @@ void RegistryChecker::applied(const AppliedCommands::Entry& entry) {
   auto next = placement::Registry::decode(put->next.bytes).value().nodes;
   for (const auto& [id, record] : nodes_) {
     if (!next.contains(id)) check_removal(id);
+  }
+  for (const auto& [id, record] : next) {
+    if (record.disk == DiskId() || record.incarnation == 0) continue;
+    const uint64_t first = disks_.try_emplace({id, record.disk}, record.incarnation).first->second;
+    require(first == record.incarnation,
+            fmt::format("two disks of node {} have the id {}", id.value(), record.disk.value()));
   }
   nodes_ = std::move(next);
 }
@@ -90,7 +99,11 @@ void RegistryChecker::appended(const ReplicaEvent& event) {
   for (const raft::Entry& entry : event.entries) {
     if (entry.kind != raft::EntryKind::kMembership) continue;
     const raft::Membership members = raft::Membership::decode(entry.data.view()).value();
-    require(members.voters.size() >= std::min(members.outgoing.size(), min_copies_),
+    const auto is_retired = [&](NodeId node) {
+      return placement::is_retired(cluster_.registry(), node, members.disk_of(node));
+    };
+    const auto retired = static_cast<size_t>(std::ranges::count_if(members.outgoing, is_retired));
+    require(members.voters.size() >= std::min(members.outgoing.size() - retired, min_copies_),
             fmt::format("shard {} gives up copies: {}", event.group.value(), to_string(members)));
   }
 }

@@ -37,7 +37,8 @@ class RegistryChecker {
   uint64_t version_ = 0;                           // in shard 0
   std::map<NodeId, placement::NodeRecord> nodes_;  // of that version
   std::set<std::string> written_;
-  std::map<uint32_t, uint64_t> copies_;  // the version that each node had last
+  std::map<std::pair<NodeId, DiskId>, uint64_t> disks_;  // their incarnations
+  std::map<uint32_t, uint64_t> copies_;                  // the version that each node had last
 };
 
 }  // namespace drumlin::sim

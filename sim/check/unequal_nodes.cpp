@@ -64,7 +64,8 @@ std::string crowded_zone(Cluster& cluster, Cluster::Nodes set) {
   const auto is_present = [set](const auto& each) {
     return Cluster::holds(set, static_cast<uint32_t>(each.first.value()));
   };
-  if (registry.version == 0 || !std::ranges::all_of(registry.nodes, is_present) ||
+  if (registry.version == 0 || registry.is_fixed() ||
+      !std::ranges::all_of(registry.nodes, is_present) ||
       registry.active().size() < registry.factor) {
     return {};
   }

@@ -72,7 +72,7 @@ node::Config make_config(const Plan& plan, uint32_t node) {
   config.wal_spare_files = plan.wal_spares;
   config.write_once_bytes = plan.write_once_bytes;
   config.write_once_percent = plan.write_once_percent;
-  config.enrolls_itself = plan.changes_members() || !plan.history.empty();
+  config.moves_replicas = plan.changes_members() || !plan.history.empty();
   config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
                     : plan.sync == LogSync::kInterval ? "interval"
                                                       : "never";
@@ -165,6 +165,7 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
       log_(std::move(log)),
       weak_(plan.sync == LogSync::kAlways ? kAll : plan.weak()),
       shards_(plan.shards),
+      full_level_(plan.older_levels != 0 ? shard::kNamedDisks - 1 : shard::kNewestLevel),
       raft_(verdict, voters_of(membership::planned_table(make_config(plan, 1))),
             [this](NodeId node, GroupId group, LogIndex index) {
               return on_platter(node, group, index);
@@ -191,6 +192,9 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
                                        : plan.core) {
   for (uint32_t n = 1; n <= plan.nodes; ++n)
     add_node(plan);
+  raft_.watch_disks([this](NodeId id) {
+    return node(static_cast<uint32_t>(id.value()))->parts().services->options.disk;
+  });
   if (weak_ != kAll) raft_.damaged(NodeId(weak_));
   world.chaos().listen(
       [this](uint32_t machine, std::string_view probe) { reached(machine, probe); });
@@ -203,6 +207,7 @@ void Cluster::add_node(const Plan& plan) {
   slot->config = make_config(plan, n);
   install_drives(plan, n, machine.drives());
   slot->may_start = !slot->config.joins;
+  slot->config.feature_level = full_level_;
   if (holds(plan.old_nodes, n)) slot->config.feature_level = old_feature_level(plan);
   machine.on_exit([this, s = slot.get()](Exit how) { exited(*s, how); });
   machine.disk().set_full_hook([this, s = slot.get()](uint64_t left) { disk_full(*s, left); });
@@ -521,7 +526,7 @@ bool Cluster::serves_all_features() const {
       levels.at(shard.shard) = std::max(levels.at(shard.shard), shard.level);
   }
   return std::all_of(levels.begin(), levels.end(),
-                     [](uint32_t level) { return level == shard::kNewestLevel; });
+                     [this](uint32_t level) { return level >= full_level_; });
 }
 
 // Checks shards whose replicas all run the present release. A node whose upgrade was due after the

@@ -75,9 +75,7 @@ class Cluster {
   void stop(uint32_t node);
   // The same, and from its next start the node runs the present release.
   void upgrade(uint32_t node);
-  bool is_upgraded(uint32_t node) const {
-    return config(node).feature_level == shard::kNewestLevel;
-  }
+  bool is_upgraded(uint32_t node) const { return config(node).feature_level >= full_level_; }
   // Nodes of the set that were told to stop and still run, with the reasons. Empty: none.
   std::string still_stopping(Nodes set) const;
   // Whether a power cut or a failed sync may cost the node its unsynced data: see Plan::sync. After
@@ -305,6 +303,7 @@ class Cluster {
   ReplicaEvents replica_events_;
   std::vector<std::unique_ptr<Slot>> slots_;
   const uint32_t shards_;
+  const uint32_t full_level_;             // that has all features of clients
   mutable placement::Registry registry_;  // the newest that any node has had
   RaftChecker raft_;
   AuditChecker audits_;

@@ -50,6 +50,7 @@ void Cluster::let_join(uint32_t node, const std::string& token) {
 }
 
 void Cluster::insert_new_disk(uint32_t node, bool with_data_drives) {
+  expect_restarts();
   machine(node).disk().replace(nullptr);
   if (with_data_drives)
     machine(node).drives().renew(static_cast<uint32_t>(config(node).drives.size()));
@@ -122,12 +123,14 @@ bool Cluster::ends_outside(Slot& slot) {
 std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
   const raft::Membership& members = raft_.members(GroupId(shard));
   const placement::ShardRecord& record = registry_.shards[shard];
-  if (record.moving ||
-      members != raft::Membership{record.target.voters, {}, record.target.learners}) {
-    const raft::Membership target{record.target.voters, {}, record.target.learners};
+  raft::Membership target{record.target.voters, {}, record.target.learners};
+  for (const NodeId id : record.target.all())
+    target.set_disk(id, registry_.nodes.at(id).disk);
+  if (record.moving || members != target) {
     return fmt::format("is moving: it has {}, and its target is {}", to_string(members),
                        to_string(target));
   }
+  if (registry_.is_fixed()) return {};
   // Nothing replaces a node that stays away.
   const Nodes away = without_removed(everybody()) & ~set;
   if (config(1).dead_after == Duration(0) && !all_in(~away, shard)) return {};

@@ -222,10 +222,11 @@ void AdvisedOperator::give_up_nodes(ApiClient& client, uint32_t asked, std::stri
   }
   for (AdminCommand& command : commands) {
     if (!tried_.insert(command.request().value().target).second) continue;
+    // Two voters are restarted without a loss.
+    if (command.name == "replace") cluster_.expect_restarts();
     Answer answer = run(client, asked, command);
     if (command.name != "replace") continue;
     if (answer.status == 409 && mentions(answer.body, "--accept-loss")) {
-      cluster_.expect_restarts();
       command.flags.insert("--accept-loss");
       const std::string cost = std::move(answer.body);
       answer = run(client, asked, command);

@@ -39,6 +39,7 @@ class HistoryDrawer {
     for (uint64_t incidents = rng_.between(1, 3); incidents > 0; --incidents) {
       add(favours(Focus::kLag, 2, 3) ? "settle" : "wait 1000");
       if (rng_.chance(1, 4)) change_members();
+      maybe_upgrade();
       incident();
     }
   }
@@ -110,6 +111,18 @@ class HistoryDrawer {
     if (roll == 3) restart({node});
     if (roll == 4) begin_absence({node});
     if (roll == 5) add("return", {static_cast<uint32_t>(rng_.between(1, last_))});
+  }
+
+  // Node by node, and not always to the end.
+  void maybe_upgrade() {
+    if (plan_.older_levels == 0 || !upgrades_.chance(1, 6)) return;
+    add("upgrade");
+    for (const uint32_t node : members_) {
+      if (upgrades_.chance(1, 8)) continue;
+      add("stop", {node});
+      add("start", {node});
+      add("await", {node});
+    }
   }
 
   void join(size_t count) {
@@ -191,6 +204,7 @@ class HistoryDrawer {
     const uint64_t roll = rng_.below(10);
     if (roll == 0 && members_.size() > lost.size()) return exchange(lost);
     if (roll != 1) add("replace", lost);
+    maybe_upgrade();
     maybe_disturb();
     if (roll != 1 && favours(Focus::kOldMachines, 1, 5)) {
       join(lost.size());
@@ -229,6 +243,7 @@ class HistoryDrawer {
   Rng rng_;
   const Scenario& scenario_;
   Plan& plan_;
+  Rng upgrades_ = rng_.stream("upgrades");
   const Focus focus_ = static_cast<Focus>(rng_.below(3));
   Numbers members_;  // the oldest disk first; never empty
   uint32_t last_ = 0;

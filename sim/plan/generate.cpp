@@ -393,6 +393,10 @@ Plan generate(uint64_t seed, const Scenario& given) {
   draw_rounds(root.stream("rounds"), plan);
   draw_drill(root.stream("drill"), scenario, plan);
   draw_final_repair(root.stream("final repair"), scenario, plan);
+  const bool loses_disks = has_history || plan.survivor != 0 || plan.has(FaultKind::kNewDisk) ||
+                           plan.has(FaultKind::kReplace);
+  if (loses_disks && plan.old_nodes == 0)
+    plan.older_levels = root.stream("older levels").below(100) < scenario.older_levels ? 1 : 0;
   if (has_history) draw_history(root.stream("history"), scenario, plan);
   return plan;
 }

@@ -357,6 +357,7 @@ struct Plan {
   uint32_t appenders = 0;            // see sim/workload/append/append_workload.h
   uint32_t races = 0;                // see sim/workload/races.h
   uint32_t listed_milliseconds = 0;  // 1: as the nodes' setting
+  uint32_t older_levels = 0;         // 1: all nodes begin below the level of named disks
   uint32_t joiners = 0;              // the last nodes are no founders, but join in their order
   uint32_t zones = 0;                // node n is in zone n mod this; 0: there are none
   uint32_t dead_after_ms = 0;        // until a silent node is emptied; 0: never
@@ -471,6 +472,7 @@ struct Scenario {
   uint32_t oracle = kDrawn;   // percentage of the suitable plans that have an oracle
   // Percentage of the suitable plans that have a Plan::history.
   uint32_t histories = kDrawn;
+  uint32_t older_levels = 25;  // percentage of the plans that lose disks
   std::string faults =
       "crash,power,power_all,stop,upgrade,pause,slow_cpu,clock,read_error,write_error,sync_error,"
       "full,"

@@ -233,7 +233,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 76> kPlanNumbers = {
+constexpr std::array<PlanNumber, 77> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -295,6 +295,7 @@ constexpr std::array<PlanNumber, 76> kPlanNumbers = {
      {"survivor", &Plan::survivor},
      {"damaged_bits", &Plan::damaged_bits},
      {"old_nodes", &Plan::old_nodes},
+     {"older_levels", &Plan::older_levels},
      {"joiners", &Plan::joiners},
      {"zones", &Plan::zones},
      {"dead_after_ms", &Plan::dead_after_ms},
@@ -438,7 +439,7 @@ Result<Plan> Plan::decode(std::string_view text) {
 }
 
 Status Scenario::set(std::string_view key, std::string_view value) {
-  const std::array<std::pair<std::string_view, uint32_t*>, 48> numbers = {
+  const std::array<std::pair<std::string_view, uint32_t*>, 49> numbers = {
       {{"nodes_min", &nodes_min},
        {"nodes_max", &nodes_max},
        {"shards_min", &shards_min},
@@ -465,6 +466,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"budget", &budget},
        {"oracle", &oracle},
        {"histories", &histories},
+       {"older_levels", &older_levels},
        {"puts", &puts},
        {"gets", &gets},
        {"heads", &heads},
@@ -538,7 +540,7 @@ Status Scenario::check() const {
       shards_min <= shards_max && shards_max <= 65536 && clients >= 1 && clients <= 200 &&
       duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
       (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
-      (histories <= 100 || histories == kDrawn) && schedules <= 1'000'000 &&
+      (histories <= 100 || histories == kDrawn) && older_levels <= 100 && schedules <= 1'000'000 &&
       (site_schedules <= 1000 || site_schedules == kDrawn) &&
       (remote_schedules <= 1000 || remote_schedules == kDrawn) &&
       (host_schedules <= 1000 || host_schedules == kDrawn) && (names <= 1 || names == kDrawn) &&

@@ -246,7 +246,8 @@ class OneRun {
     if (!answers(nodes) || stuck()) return;
     if (run_drill(*world_, plan_, cluster_, nodes)) {
       converge(nodes);
-    } else if (plan_.survivor != 0 && cluster_.registry().version != 0) {
+    } else if (plan_.survivor != 0 && cluster_.registry().version != 0 &&
+               !cluster_.registry().is_fixed()) {
       survives_alone_ = !cluster_.was_removed(plan_.survivor) && plan_.buckets_per_user == 0;
     } else if (plan_.survivor != 0) {
       lose_the_majority(nodes);

@@ -66,7 +66,7 @@ node::Config config_at(const PairOptions& options, SitePair::Place place) {
   if (options.drops_changes) config.consumer_bytes = 1024;
   config.webhook_retry = 50ms;
   config.tier_delete_delay = 8s;  // longer than a read, or than a request is late
-  config.enrolls_itself = true;
+  config.moves_replicas = true;
   if (!options.hosts.empty()) {
     config.host = options.hosts.substr(place.node - 1, 1);
     config.dead_after = 2s;

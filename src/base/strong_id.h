@@ -42,6 +42,9 @@ using LogIndex = StrongId<struct LogIndexTag>;  // position in a group's log; fi
 using GroupId = StrongId<struct GroupIdTag>;    // Raft group; shard s is group s
 using NodeId = StrongId<struct NodeIdTag>;      // configured by the operator, 1-based; 0 = none
 using Lsn = StrongId<struct LsnTag>;            // byte position in a node's write-ahead log
+// Tells apart the disks that have served under one NodeId: the version of the registry that entered
+// it (placement/disks.h). 0: it was a member before the registry named disks, as a founder's is.
+using DiskId = StrongId<struct DiskIdTag>;
 
 }  // namespace drumlin
 

@@ -29,6 +29,11 @@ bool AddressBook::has_moved() const {
 bool AddressBook::is_current(NodeId node, const Announcement& announcement) const {
   const PeerDisks& disks = parts_.peer_disks;
   if (node == parts_.config.id || !disks.is_member(node)) return false;
+  if (disks.follows_registry()) {
+    const auto& records = parts_.registry.get().nodes;
+    if (!records.contains(node) || records.at(node).incarnation != announcement.incarnation)
+      return false;
+  }
   const auto seen = disks.seen().find(node);
   if (seen == disks.seen().end())
     return std::ranges::count(disks.retired(node), announcement.incarnation,

@@ -2,10 +2,25 @@
 
 #include <algorithm>
 
+#include "placement/disks.h"
 #include "placement/leaders.h"
 #include "placement/slots.h"
 
 namespace drumlin::membership {
+namespace {
+
+raft::Membership members_with_disks(const placement::Registry& registry,
+                                    const placement::Replicas& target) {
+  raft::Membership out{target.voters, {}, target.learners};
+  for (const NodeId node : target.all()) {
+    out.set_disk(node, placement::awaits_disk(registry, node)
+                           ? replica::ShardPlacement::kAwaitedDisk
+                           : registry.nodes.at(node).disk);
+  }
+  return out;
+}
+
+}  // namespace
 
 void ClusterState::update() {
   const placement::Registry& registry = parts_.registry.get();
@@ -19,7 +34,7 @@ void ClusterState::update() {
     placements_.push_back(
         {shard.holders, std::nullopt, leaders[placements_.size()], registry.factor, shard.voters});
     if (registry.version > 0)
-      placements_.back().target = {shard.target.voters, {}, shard.target.learners};
+      placements_.back().target = members_with_disks(registry, shard.target);
   }
   coding_ = {registry.coding.changes, registry.coding.scheme, registry.coding.hurried, {}};
   for (const auto& [id, node] : registry.nodes)
@@ -38,6 +53,10 @@ raft::Nodes ClusterState::witnesses_of(GroupId group) const {
   raft::Nodes out = shard.moving ? shard.holders : shard.voters;
   std::erase_if(out, [this](NodeId node) { return parts_.peer_disks.awaits_new_disk(node); });
   return out;
+}
+
+bool ClusterState::is_retired(NodeId node, DiskId disk) const {
+  return placement::is_retired(parts_.registry.get(), node, disk);
 }
 
 bool ClusterState::is_settled(GroupId group) const {

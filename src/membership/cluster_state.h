@@ -29,6 +29,7 @@ class ClusterState final : public replica::ClusterView {
     return parts_.agreement.level_of(node);
   }
   raft::Nodes witnesses_of(GroupId group) const override;
+  bool is_retired(NodeId node, DiskId disk) const override;
   uint64_t newest_boot(NodeId node) const override;
   bool is_settled(GroupId group) const override;
 

@@ -3,6 +3,9 @@
 namespace drumlin::membership {
 namespace {
 
+// The first start ends with the first registry, which should not keep clients waiting.
+constexpr Duration kFirstStartPoll = 20ms;
+constexpr Duration kFirstStartTime = 3s;
 constexpr Duration kBusyRound = 200ms;
 constexpr Duration kIdleRound = 1s;
 constexpr Duration kRoundTimeout = 5s;
@@ -20,8 +23,15 @@ uint64_t expected_bytes_per_s(const Config& config) {
 void Controller::run(Cancellation& stop) {
   Instant due{};
   uint64_t version = 0;
-  while (parts_.runtime.sleep_for(kBusyRound, &stop).ok()) {
-    const placement::Registry& registry = parts_.registry.get();
+  const placement::Registry& registry = parts_.registry.get();
+  const Instant hurry_until = after(parts_.runtime.clock(), kFirstStartTime);
+  const auto pause = [&] {
+    const bool is_first_start = registry.version == 0 && parts_.identity.boot == 1;
+    return is_first_start && parts_.runtime.clock().now() < hurry_until ? kFirstStartPoll
+                                                                        : kBusyRound;
+  };
+  while (parts_.runtime.sleep_for(pause(), &stop).ok()) {
+    if (!registry.names_disks && parts_.replicas.leader(0) == parts_.config.id) name_disks();
     if (registry.version == 0 || parts_.replicas.leader(0) != parts_.config.id) {
       heard_.clear();
       seen_ = {};
@@ -32,6 +42,24 @@ void Controller::run(Cancellation& stop) {
     version = registry.version;
     round();
     due = after(parts_.runtime.clock(), kIdleRound);
+  }
+}
+
+void Controller::name_disks() {
+  // A former leader may have stored the first registry, and stopped before it could tell any node.
+  const Term term = parts_.replicas.term(0);
+  if (parts_.config.feature_level >= shard::kNamedDisks && refreshed_in_ != term &&
+      parts_.replicas.shard_level(0) >= shard::kMembership &&
+      parts_.registry.refresh(after(parts_.runtime.clock(), kRoundTimeout)).ok()) {
+    refreshed_in_ = term;
+  }
+  if (!parts_.registry.may_name_disks()) return;
+  const Survey survey = parts_.reports.survey();
+  const Status done =
+      parts_.registry.name_disks(survey, after(parts_.runtime.clock(), kRoundTimeout));
+  if (!done.ok()) {
+    parts_.observer.log.debug("membership", "the registry cannot name the disks yet",
+                              {{"why", done.to_string()}});
   }
 }
 
@@ -99,6 +127,11 @@ void Controller::round() {
       parts_.observer.log.info(
           "membership", "a node's share of the slots follows its free space",
           {{"peer", id}, {"declined_sixteenths", uint64_t{node.declined_slots}}});
+    }
+    if (before.at(id).disk != node.disk && node.boot_range != 0) {
+      parts_.runtime.probe("membership.disk_entered");
+      parts_.observer.log.info("membership", "a node has a new disk",
+                               {{"peer", id}, {"incarnation", node.incarnation}});
     }
     if (before.at(id).state == node.state) continue;
     const bool dead = node.state == placement::NodeRecord::State::kDead;

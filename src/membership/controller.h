@@ -25,6 +25,7 @@ class Controller {
   void run(Cancellation& stop);
 
  private:
+  void name_disks();
   void round();
   void note_signs_of_life(const Survey& survey);
   void note_slots();
@@ -34,6 +35,7 @@ class Controller {
   std::map<NodeId, Instant> heard_;
   Observations seen_;
   Instant weigh_slots_at_{};
+  Term refreshed_in_;  // of shard 0
 };
 
 // The rate at which moves are expected to proceed.

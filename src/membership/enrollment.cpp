@@ -15,6 +15,7 @@ std::string Enrollment::encode() const {
   out.u8(resets_members ? 1 : 0);
   for (const std::string* text : {&secret, &access_key, &secret_key, &region})
     out.bytes(*text);
+  if (!settings_id.empty()) out.bytes(settings_id);
   return bytes;
 }
 
@@ -26,6 +27,7 @@ Result<Enrollment> Enrollment::decode(std::string_view bytes) {
   out.resets_members = in.u8() != 0;
   for (std::string* text : {&out.secret, &out.access_key, &out.secret_key, &out.region})
     *text = in.bytes();
+  if (out.registry.names_disks && in.remaining() > 0) out.settings_id = in.bytes();
   if (!in.done()) return Status(Code::kCorrupt, "malformed enrollment");
   return out;
 }

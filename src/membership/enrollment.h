@@ -1,5 +1,5 @@
-// Enrollment: what the superblock holds of a cluster whose nodes can change. A node has none until
-// the first token, join, drain or other change; until then its configuration describes the cluster.
+// Enrollment: what the superblock holds of the cluster. A founder has none until the cluster has a
+// registry (first_disks.h); until then its configuration describes the cluster.
 #pragma once
 
 #include <string>
@@ -23,6 +23,9 @@ struct Enrollment {
   std::string access_key;
   std::string secret_key;
   std::string region;
+  // Config::id_of_founders() at the last start, by which the next one notices wrong settings. Empty
+  // once the nodes are about to change, as the settings need not describe the cluster then.
+  std::string settings_id = {};
 
   std::string encode() const;
   // kCorrupt, kUnsupported.

@@ -6,7 +6,7 @@
 #include <charconv>
 #include "base/format/archive.h"
 #include "base/hash/digest.h"
-#include "membership/disks/disk_exchange.h"
+#include "membership/older_levels/disk_exchange.h"
 #include "placement/changes.h"
 #include "rpc/handshake.h"
 
@@ -211,8 +211,9 @@ uint32_t level_in_use(const JoinHost& parts) {
     for (const Member& member : parts.config.members)
       level = std::min(level, parts.replicas.level_of(member.id).value_or(level));
   }
-  return std::max<uint32_t>(
-      level, parts.registry.get().needs_level_of_hosts() ? shard::kHosts : shard::kMembership);
+  const placement::Registry& registry = parts.registry.get();
+  if (registry.names_disks) return std::max(level, shard::kNamedDisks);
+  return std::max(level, registry.needs_level_of_hosts() ? shard::kHosts : shard::kMembership);
 }
 
 Status check_settings(const JoinHost& parts, const JoinRequest& request) {

@@ -29,6 +29,21 @@ Enrollment with_secrets_of(const Config& config, Enrollment enrollment) {
   return enrollment;
 }
 
+std::string settings_id_of(const Config& config, const Enrollment& enrollment) {
+  const Registry& registry = enrollment.registry;
+  const auto is_listed = [&](const auto& each) {
+    return std::ranges::count(config.members, each.first, &Member::id) > 0;
+  };
+  if (!registry.names_disks || !registry.tokens.empty() ||
+      registry.nodes.size() != config.members.size() ||
+      !std::ranges::all_of(registry.nodes, is_listed)) {
+    return {};
+  }
+  const std::string& secret =
+      config.cluster_secret.empty() ? enrollment.secret : config.cluster_secret;
+  return std::string(as_view(config.id_of_founders(secret, config.members)));
+}
+
 }  // namespace
 
 LocalRegistry::LocalRegistry(Runtime& runtime, const Config& config, Events events)
@@ -38,6 +53,12 @@ LocalRegistry::LocalRegistry(Runtime& runtime, const Config& config, Events even
       enrollment_(initial_enrollment(config)),
       table_(get().version == 0 ? planned_table(config) : get().voters()),
       storing_(runtime.scheduler(), runtime.clock()) {}
+
+const placement::NodeRecord* LocalRegistry::record_of_disk(uint64_t incarnation) const {
+  const auto own = get().nodes.find(config_.id);
+  return own != get().nodes.end() && own->second.incarnation == incarnation ? &own->second
+                                                                            : nullptr;
+}
 
 bool LocalRegistry::has_sole_copies() const {
   const placement::Nodes self{config_.id};
@@ -59,6 +80,13 @@ void LocalRegistry::members_were_reset() {
   store(next);
 }
 
+void LocalRegistry::store_settings_id() {
+  if (enrollment_.settings_id.empty()) return;
+  Enrollment next = enrollment_;
+  next.settings_id = settings_id_of(config_, next);
+  if (next.settings_id != enrollment_.settings_id) store(next);
+}
+
 bool LocalRegistry::has_former_secrets() const {
   return with_secrets_of(config_, enrollment_).encode() != enrollment_.encode();
 }
@@ -78,6 +106,8 @@ void LocalRegistry::adopt(Registry next) {
     const std::string drawn = runtime_.secure_bytes(32);
     enrollment.secret = hex(drawn);
   }
+  if (get().version == 0 || !enrollment.settings_id.empty())
+    enrollment.settings_id = settings_id_of(config_, enrollment);
   store(enrollment);
   // In place, because the router refers to the rows. A removed node finishes its requests as it
   // was.
@@ -91,6 +121,11 @@ Status LocalRegistry::adopt(std::string_view bytes) {
   DRUMLIN_ASSIGN(Registry next, Registry::decode(bytes));
   if (next.shards.size() != table_.shards())
     return {Code::kCorrupt, "a registry with another number of shards"};
+  // A connection that began before either node had its registry has not compared the final ids.
+  if (get().names_disks && next.version > get().version &&
+      (!next.names_disks || next.cluster_id != get().cluster_id)) {
+    return {Code::kRefused, "a registry of another cluster, or of a history that was given up"};
+  }
   adopt(std::move(next));
   return {};
 }

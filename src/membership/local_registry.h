@@ -32,6 +32,8 @@ class LocalRegistry {
   // The voters of each shard. The reference stays valid. It stops following get() once this node
   // is removed.
   const placement::ShardTable& table() const { return table_; }
+  // The record of this node, if it names this disk; else null.
+  const placement::NodeRecord* record_of_disk(uint64_t incarnation) const;
   // Whether this node is the only voter of any shard.
   bool has_sole_copies() const;
   // Whether the enrollment has a secret or key that the configuration overrides.
@@ -41,11 +43,14 @@ class LocalRegistry {
 
   // Does nothing unless it is newer than the copy.
   void adopt(placement::Registry next);
-  // The same for the bytes from a peer or shard 0, which may be empty. kCorrupt, kUnsupported.
+  // The same for the bytes from a peer or shard 0, which may be empty. kCorrupt, kUnsupported,
+  // kRefused.
   Status adopt(std::string_view bytes);
   // Records that the members were reset after `force-new-cluster`.
   // REQUIRES: the node has not started, so nothing else stores.
   void members_were_reset();
+  // Brings Enrollment::settings_id up to date. REQUIRES: the same.
+  void store_settings_id();
   // Replaces the former secrets.
   void store_secrets();
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "placement/changes.h"
+#include "placement/disks.h"
 #include "placement/slots.h"
 
 namespace drumlin::membership {
@@ -48,13 +49,20 @@ void update_nodes(placement::Registry& registry, const Observations& seen, Durat
     if (report == seen.survey.nodes.end()) {
       const bool counts = node.state == NodeState::kActive || node.state == NodeState::kDead;
       if (counts && silence_of(seen, id) > dead_after / 2) silent.insert(id);
-    } else if (node.state == NodeState::kJoining) {
-      placement::confirm_join(registry, id, report->second.incarnation);
-    } else if (node.state == NodeState::kDead) {
-      node.state = NodeState::kActive;
+      continue;
     }
+    const uint64_t incarnation = report->second.incarnation;
+    if (registry.names_disks && node.incarnation != incarnation) {
+      // The answer may be that of a disk that was retired a moment later.
+      const bool is_fresh = report->second.boot != 0 && !report->second.admitted;
+      if (node.incarnation != 0 || !is_fresh) continue;
+      if (node.state != NodeState::kJoining) placement::enter_disk(registry, id, incarnation);
+    }
+    if (node.state == NodeState::kJoining) placement::confirm_join(registry, id, incarnation);
+    if (node.state == NodeState::kDead) node.state = NodeState::kActive;
   }
-  if (dead_after == Duration(0) || needs_an_operator(registry, silent)) return;
+  if (registry.is_fixed() || dead_after == Duration(0) || needs_an_operator(registry, silent))
+    return;
   for (const NodeId id : silent) {
     if (silence_of(seen, id) > dead_after) registry.nodes.at(id).state = NodeState::kDead;
   }
@@ -79,7 +87,9 @@ placement::Load load_of(const placement::Registry& registry, const Observations&
     load.shards.at(number).striped_bytes = last.striped_bytes;
   }
   for (const auto& [id, node] : registry.nodes) {
-    if (silence_of(seen, id) > kMoveTimeout) load.nodes[id].unusable = true;
+    // A node that awaits a disk keeps its places until it counts as dead.
+    if (silence_of(seen, id) > kMoveTimeout && !placement::awaits_disk(registry, id))
+      load.nodes[id].unusable = true;
   }
   return load;
 }

@@ -23,8 +23,8 @@ struct ControllerOptions {
   uint64_t bytes_per_s = 0;  // at which moves are expected to proceed
 };
 
-// Confirms joins, declares nodes dead or alive, records the members that leaders report, removes
-// displaced nodes that nothing needs, weighs slots, and begins moves. It keeps the version.
+// Enters fresh disks, declares nodes dead or alive, records the members that leaders report,
+// removes displaced nodes that nothing needs, weighs slots, and begins moves. It keeps the version.
 placement::Registry next_registry(const placement::Registry& registry, const Observations& seen,
                                   const ControllerOptions& options);
 

@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "membership/disks/disk_admission.h"
+#include "placement/disks.h"
+
 namespace drumlin::membership {
 namespace {
 
@@ -24,13 +27,6 @@ constexpr const char* kRemedy =
     "It has forgotten what it promised since, and must not take part. Start the node on its newest "
     "data directory, and on no other";
 
-std::string if_lost(uint64_t node) {
-  return fmt::format(
-      "If that disk is lost for good, tell another node: drumlin admin replace {}; then start "
-      "node {} with an empty data directory",
-      node, node);
-}
-
 // The run that had this boot counter, if the peer's disk still has it.
 std::optional<uint64_t> run_of(const rpc::PeerIdentity& peer, uint64_t boot) {
   if (boot == peer.boot) return peer.run;
@@ -47,18 +43,19 @@ bool less_far(const rpc::DiskPosition& disk, const wal::LastSeen& seen) {
 // had joined them.
 bool may_be_former_peer(const Config& config, NodeId dialer, bool just_founded) {
   if (config.members.size() == 1) return true;
-  return just_founded && !config.enrolled &&
-         std::ranges::count(config.members, dialer, &Member::id) == 0;
+  return just_founded && std::ranges::count(config.members, dialer, &Member::id) == 0;
 }
 
 }  // namespace
 
 PeerDisks::PeerDisks(Runtime& runtime, observe::Observer observer, const Config& config,
-                     wal::SuperblockStore& superblock, Events events)
+                     const placement::Registry& registry, wal::SuperblockStore& superblock,
+                     Events events)
     : runtime_(runtime),
       began_(runtime.clock().now()),
       observer_(observer),
       config_(config),
+      registry_(registry),
       superblock_(superblock),
       events_(std::move(events)),
       changing_(runtime.scheduler(), runtime.clock()),
@@ -75,11 +72,38 @@ bool PeerDisks::was_removed(NodeId node) const {
 }
 
 void PeerDisks::forget_removed() {
-  std::erase_if(seen_, [this](const auto& each) { return was_removed(each.first); });
+  std::erase_if(seen_, [this](const auto& each) {
+    const auto& [node, seen] = each;
+    if (!follows_registry()) return was_removed(node);
+    rpc::Standing& standing = standings_[node];
+    // A disk that was fresh at its handshake must not pass for one after its retirement.
+    if (registry_.nodes.contains(node) && registry_.nodes.at(node).incarnation == seen.incarnation)
+      standing.disk = rpc::Standing::Disk::kMember;
+    return !judge_disk(registry_, config_.id, node, seen.incarnation, standing).status.ok();
+  });
+}
+
+bool PeerDisks::awaits_registry() const {
+  return follows_registry() || std::ranges::any_of(standings_, [](const auto& each) {
+           return each.second.registry != 0;
+         });
+}
+
+bool PeerDisks::awaits_new_disk(NodeId node) const {
+  if (follows_registry()) return placement::awaits_disk(registry_, node);
+  return !retired(node).empty() && !seen_.contains(node);
+}
+
+rpc::Standing PeerDisks::standing() const {
+  using Disk = rpc::Standing::Disk;
+  if (config_.feature_level < shard::kNamedDisks) return {};
+  return {admitted() ? Disk::kMember : Disk::kFresh, follows_registry() ? registry_.version : 0};
 }
 
 bool PeerDisks::awaits_record_of(NodeId node) const {
-  return node != config_.id && !recorded_.contains(node) && !events_.is_joining(node);
+  // An unfinished join has promised nothing, and may never arrive.
+  return node != config_.id && !recorded_.contains(node) && !registry_.is_joining(node) &&
+         !placement::awaits_disk(registry_, node);
 }
 
 bool PeerDisks::recorded_by_all() const {
@@ -104,18 +128,11 @@ rpc::Judgement PeerDisks::judge(const rpc::PeerIdentity& peer, const wal::LastSe
   };
   const uint64_t self = config_.id.value();
   const uint64_t node = peer.node.value();
-  if (peer.incarnation != seen.incarnation) {
-    return refused(
-        fmt::format("node {} knows node {} by another disk (incarnation {:016x}, not {:016x}): its "
-                    "data directory was wiped or swapped, or two nodes have the id {}. {}",
-                    self, node, seen.incarnation, peer.incarnation, node, if_lost(node)),
-        false);
-  }
   if (peer.boot < seen.boot) {
     return refused(
         fmt::format("node {} has seen a later start of node {} on this disk (boot {}, now {}): its "
                     "data directory is an old copy, or was put back from one. {}. {}",
-                    self, node, seen.boot, peer.boot, kRemedy, if_lost(node)),
+                    self, node, seen.boot, peer.boot, kRemedy, remedy_for_lost_disk(peer.node)),
         true);
   }
   const std::optional<uint64_t> run = run_of(peer, seen.boot);
@@ -124,7 +141,8 @@ rpc::Judgement PeerDisks::judge(const rpc::PeerIdentity& peer, const wal::LastSe
         fmt::format("node {} has seen boot {} of node {} by another process (run {:016x}, not "
                     "{:016x}): its data directory is a copy of one in use elsewhere, or was put "
                     "back from a copy. {}. {}",
-                    self, seen.boot, node, seen.run, *run, kRemedy, if_lost(node)),
+                    self, seen.boot, node, seen.run, *run, kRemedy,
+                    remedy_for_lost_disk(peer.node)),
         true);
   }
   if (peer.boot > seen.boot && less_far(peer.found, seen)) {
@@ -133,7 +151,7 @@ rpc::Judgement PeerDisks::judge(const rpc::PeerIdentity& peer, const wal::LastSe
                     "now {}; votes {}, now {}): its data directory was put back from a copy, or "
                     "the disk has lost synced writes. {}. {}",
                     self, node, seen.lsn, peer.found.lsn, seen.votes, peer.found.votes, kRemedy,
-                    if_lost(node)),
+                    remedy_for_lost_disk(peer.node)),
         true);
   }
   return {};
@@ -143,24 +161,15 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
   Status member = check_member(peer.node);
   if (!member.ok()) return {std::move(member), false};
   const Mutex::Guard guard(changing_);
-  if (was_removed(peer.node)) {
-    return {{Code::kRefused,
-             fmt::format("node {} was removed from the cluster. To add its machine again, join "
-                         "with an empty data directory, and not as a founder of cluster.nodes",
-                         peer.node.value())},
-            true};
-  }
-  if (is_retired(peer.node, peer.incarnation)) {
-    return {
-        {Code::kRefused,
-         fmt::format("node {} has been told that this disk of node {} is lost (drumlin admin "
-                     "replace {}), and goes on without it: start node {} with an empty data "
-                     "directory",
-                     config_.id.value(), peer.node.value(), peer.node.value(), peer.node.value())},
-        true};
-  }
+  // Such a disk has no registry that names disks, so judge_disk() could not tell it to stop.
+  if (is_retired(peer.node, peer.incarnation)) return refuse_retired(config_.id, peer.node);
+  rpc::Judgement accepted = follows_registry() ? judge_disk(registry_, config_.id, peer.node,
+                                                            peer.incarnation, peer.standing)
+                                               : judge_by_records(peer);
+  if (!accepted.status.ok()) return accepted;
   const auto known = seen_.find(peer.node);
-  if (known != seen_.end()) {
+  const bool first = known == seen_.end() || known->second.incarnation != peer.incarnation;
+  if (!first) {
     rpc::Judgement judged = judge(peer, known->second);
     if (!judged.status.ok()) {
       // Records the evidence for the refusal, which may be only in memory: the peer will ask again,
@@ -172,11 +181,11 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
       return judged;
     }
     if (known->second.boot == peer.boot) {
+      standings_[peer.node] = peer.standing;
       advanced(peer.node, peer.disk);
       return {};
     }
   }
-  const bool first = known == seen_.end();
   const wal::LastSeen seen{peer.incarnation, peer.boot, peer.run, peer.disk.lsn, peer.disk.votes};
   const Status written = superblock_.change([&](wal::Superblock& block) {
     fill(block);
@@ -184,6 +193,7 @@ rpc::Judgement PeerDisks::admit(const rpc::PeerIdentity& peer) {
   });
   if (!written.ok()) return {written, false};
   seen_[peer.node] = seen;
+  standings_[peer.node] = peer.standing;
   forget_removed();  // during the write
   observer_.log.info("membership", first ? "recorded a peer's disk" : "recorded a peer's start",
                      {{"peer", peer.node},
@@ -201,19 +211,6 @@ bool PeerDisks::current(const rpc::PeerIdentity& peer) const {
   return current;
 }
 
-const std::vector<wal::Retired>& PeerDisks::retired(NodeId node) const {
-  static const std::vector<wal::Retired> kNone;
-  const auto& retired = superblock_.get().retired;
-  const auto disks = retired.find(node);
-  return disks == retired.end() ? kNone : disks->second;
-}
-
-bool PeerDisks::is_retired(NodeId node, uint64_t incarnation) const {
-  const auto& disks = retired(node);
-  return std::any_of(disks.begin(), disks.end(),
-                     [&](const wal::Retired& disk) { return disk.incarnation == incarnation; });
-}
-
 bool PeerDisks::hears(NodeId node, uint64_t incarnation) const {
   const auto seen = seen_.find(node);
   const auto heard = heard_.find(node);
@@ -223,49 +220,6 @@ bool PeerDisks::hears(NodeId node, uint64_t incarnation) const {
 
 bool PeerDisks::has_listened() const {
   return runtime_.clock().now() - began_ >= kSilence;
-}
-
-Status PeerDisks::retire(NodeId node, const std::vector<uint64_t>& incarnations) {
-  const Mutex::Guard guard(changing_);
-  for (const uint64_t incarnation : incarnations) {
-    if (hears(node, incarnation)) {
-      return {Code::kFailedPrecondition, fmt::format("node {} still hears node {} on that disk",
-                                                     config_.id.value(), node.value())};
-    }
-  }
-  // From here on the disk is refused, even if the write below fails.
-  std::vector<wal::Retired> fresh;
-  for (const uint64_t incarnation : incarnations) {
-    if (is_retired(node, incarnation)) continue;
-    const auto seen = seen_.find(node);
-    const bool met = seen != seen_.end() && seen->second.incarnation == incarnation;
-    fresh.push_back({incarnation, met ? seen->second.boot : 0});
-    if (met) seen_.erase(seen);
-  }
-  if (fresh.empty()) return {};
-  observer_.log.warn("membership", "an operator has replaced a peer's disk: the old one is refused",
-                     {{"peer", node}, {"incarnation", fresh.back().incarnation}});
-  return superblock_.change([&](wal::Superblock& block) {
-    fill(block);
-    auto& disks = block.retired[node];
-    disks.insert(disks.end(), fresh.begin(), fresh.end());
-    block.others_lack = true;
-  });
-}
-
-Status PeerDisks::learn(const KnownDisks& theirs) {
-  const Mutex::Guard guard(changing_);
-  KnownDisks next = known();
-  next.merge(theirs);
-  next.forget(config_.id);
-  std::erase_if(next.present, [this](const auto& each) { return was_removed(each.first); });
-  if (next == known()) return {};
-  runtime_.probe("membership.disks_learned");
-  seen_ = next.present;
-  return superblock_.change([&](wal::Superblock& block) {
-    fill(block);
-    block.retired = next.retired;
-  });
 }
 
 void PeerDisks::advanced(NodeId peer, const rpc::DiskPosition& disk) {
@@ -324,7 +278,7 @@ void PeerDisks::await_recorded(Duration patience, Cancellation& stop) {
 }
 
 void PeerDisks::admit_if_complete() {
-  if (admitted() || !recorded_by_all()) return;
+  if (admitted() || awaits_registry() || !recorded_by_all()) return;
   if (events_.recorded == nullptr || config_.members.size() == 1) {
     join();
   } else if (!std::exchange(told_recorded_, true)) {
@@ -337,6 +291,7 @@ void PeerDisks::join() {
   if (admitted()) return;
   const Status written = superblock_.change([](wal::Superblock& block) { block.admitted = true; });
   if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
+  just_admitted_ = true;
   observer_.log.info("membership", "this disk is a member now",
                      {{"incarnation", superblock_.get().incarnation}});
   events_.admitted();
@@ -357,10 +312,10 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
       fmt::format("node {} refuses this node: {}", peer.value(), why.message());
   if (!outdated) {
     refusals_[peer] = why.message();
-    if (refusals_.size() * 2 <= config_.members.size() - 1) return;
+    if (refusals_.size() * 2 > config_.members.size() - 1) events_.refused({Code::kRefused, said});
+    return;
   }
   events_.refused({Code::kRefused, said});
-  if (!outdated) return;
   // Recorded on the disk, or the node would be restarted until its boot counter exceeds the known
   // one.
   const Mutex::Guard guard(changing_);
@@ -368,10 +323,16 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
   if (!written.ok()) runtime_.halt("the superblock cannot be written: " + written.to_string());
 }
 
+// A disk that has joined was formatted with its enrollment.
+bool PeerDisks::has_just_founded() const {
+  return is_first_boot() && admitted() &&
+         (!config_.enrolled || config_.enrolled->enrollment.empty());
+}
+
 void PeerDisks::mistaken_by(NodeId dialer) {
   const Instant now = runtime_.clock().now();
   if (former_peer() == NodeId()) {
-    if (!may_be_former_peer(config_, dialer, is_first_boot() && admitted()) ||
+    if (!may_be_former_peer(config_, dialer, has_just_founded()) ||
         now - began_ > kFormerPeersCallWithin) {
       return;
     }
@@ -382,8 +343,7 @@ void PeerDisks::mistaken_by(NodeId dialer) {
 
 NodeId PeerDisks::former_peer() const {
   const bool calls = runtime_.clock().now() - former_peer_called_ < kSilence;
-  const bool counts =
-      calls && may_be_former_peer(config_, former_peer_, is_first_boot() && admitted());
+  const bool counts = calls && may_be_former_peer(config_, former_peer_, has_just_founded());
   return counts ? former_peer_ : NodeId();
 }
 

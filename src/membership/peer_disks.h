@@ -1,10 +1,12 @@
 // PeerDisks: decides which disks this node accepts from its peers, and handles their answers about
 // its own.
 //
-// Every disk has an incarnation, a random number from when it was formatted. Each node stores in
-// its superblock the first incarnation that it met of every other node, and refuses any other: a
-// wiped or swapped disk has forgotten its votes and must not return under the old node's number.
-// For the same reason a fresh disk takes no part until every other configured node has recorded it.
+// Every disk has an incarnation, a random number from when it was formatted. The registry says
+// which disk each node has, and disk_admission.h judges by it.
+//
+// Until the registry names disks (first_disks.h), each node stores in its superblock the first
+// incarnation that it met of every other node, and refuses any other. A fresh disk then takes no
+// part until every other node has recorded it. older_levels/ has the rest of those rules.
 //
 // A copied or restored disk has forgotten votes too, but has the right incarnation. So every node
 // also records of each peer the boot counter, the run that had it, and the disk's position (its
@@ -22,10 +24,6 @@
 //
 // If it is proven that this node's own disk is outdated, the node stops, and never starts on that
 // disk again: see refused_by().
-//
-// A disk that an operator declares lost is retired: it is refused for good, and the next disk with
-// the node's number is accepted in its place. See node/recovery/replacement.h. Nodes pass
-// their records on, so that these outlive the nodes that made them (disks/disk_exchange.h).
 #pragma once
 
 #include <functional>
@@ -33,9 +31,10 @@
 #include <set>
 #include <vector>
 
-#include "membership/disks/known_disks.h"
+#include "membership/older_levels/known_disks.h"
 #include "node/config/config.h"
 #include "observe/observer.h"
+#include "placement/registry.h"
 #include "rpc/identity.h"
 #include "runtime/runtime.h"
 #include "wal/superblock.h"
@@ -54,15 +53,18 @@ class PeerDisks : public rpc::PeerAdmission {
     // Called once, when all others have recorded our fresh disk. The callee calls join() when the
     // disk may take part. Null: it takes part at once.
     std::function<void()> recorded = nullptr;
-    // Whether the node has not finished its join. It has promised nothing then, and may never
-    // arrive, so nothing waits for it.
-    std::function<bool(NodeId)> is_joining = [](NodeId /*node*/) { return false; };
   };
+  // `registry`: this node's copy, which may change at any wait.
   PeerDisks(Runtime& runtime, observe::Observer observer, const Config& config,
-            wal::SuperblockStore& superblock, Events events);
+            const placement::Registry& registry, wal::SuperblockStore& superblock, Events events);
+
+  bool follows_registry() const { return registry_.names_disks; }
+  // Whether this node or a peer does. Only the registry may admit a fresh disk then.
+  bool awaits_registry() const;
 
   // Whether our disk takes part: all others have recorded it, now or before the last start.
   bool admitted() const { return superblock_.get().admitted; }
+  bool just_admitted() const { return just_admitted_; }  // since this start
   // Admits the disk in a cluster of one node, where no other node can. Yields.
   void admit_if_complete();
   // Marks our disk as a member. Yields.
@@ -75,24 +77,24 @@ class PeerDisks : public rpc::PeerAdmission {
   // start.
   void await_recorded(Duration patience, Cancellation& stop);
 
-  // Ends the connections of nodes that have left the cluster. Does not yield.
+  // Ends the connections of nodes and disks that have left the cluster. Does not yield.
   void forget_removed();
   bool is_member(NodeId node) const;
 
   // The latest known state of the peers' disks.
   const std::map<NodeId, wal::LastSeen>& seen() const { return seen_; }
+  // Whether the node's last disk is retired, and no other has taken its place.
+  bool awaits_new_disk(NodeId node) const;
+
+  // These four are for the time before follows_registry(): older_levels/peer_records.cpp.
   KnownDisks known() const { return {seen_, superblock_.get().retired}; }
   // Adds the records of a member. Durable on return; yields.
   Status learn(const KnownDisks& theirs);
-
   // Declares these disks of the node lost: they are refused for good. Durable on return; yields.
   // kFailedPrecondition: this node still hears from one of them.
   Status retire(NodeId node, const std::vector<uint64_t>& incarnations);
   const std::vector<wal::Retired>& retired(NodeId node) const;
-  // Whether the node's last disk is retired, and no other has taken its place.
-  bool awaits_new_disk(NodeId node) const {
-    return !retired(node).empty() && !seen_.contains(node);
-  }
+
   // Whether this disk has sent anything within the last seconds.
   bool hears(NodeId node, uint64_t incarnation) const;
   // Whether this node has run long enough to have heard from a running disk.
@@ -107,6 +109,7 @@ class PeerDisks : public rpc::PeerAdmission {
   // get the proven refusal of admit().
   Status check_member(NodeId node) const override;
   rpc::DiskPosition position() const override { return events_.position(); }
+  rpc::Standing standing() const override;
   rpc::Judgement admit(const rpc::PeerIdentity& peer) override;
   bool current(const rpc::PeerIdentity& peer) const override;
   void advanced(NodeId peer, const rpc::DiskPosition& disk) override;
@@ -131,7 +134,9 @@ class PeerDisks : public rpc::PeerAdmission {
   bool was_removed(NodeId node) const;
   bool awaits_record_of(NodeId node) const;
   bool recorded_by_all() const;
+  bool has_just_founded() const;
   bool is_retired(NodeId node, uint64_t incarnation) const;
+  rpc::Judgement judge_by_records(const rpc::PeerIdentity& peer) const;
   rpc::Judgement judge(const rpc::PeerIdentity& peer, const wal::LastSeen& seen) const;
   void fill(wal::Superblock& block) const;
 
@@ -139,17 +144,20 @@ class PeerDisks : public rpc::PeerAdmission {
   const Instant began_;
   observe::Observer observer_;
   const Config& config_;
+  const placement::Registry& registry_;
   wal::SuperblockStore& superblock_;
   Events events_;
   Mutex changing_;  // makes reading, deciding and writing the superblock one step
   std::set<NodeId> recorded_;
   WaitQueue recording_;  // notified when a node has recorded us
   bool told_recorded_ = false;
+  bool just_admitted_ = false;
   std::map<NodeId, std::string> refusals_;  // reasons why others refuse our fresh disk
   // As in the superblock, but with the latest positions of the disks.
   std::map<NodeId, wal::LastSeen> seen_;
-  mutable std::map<NodeId, Instant> heard_;  // when the disk in seen_ last sent anything
-  WaitQueue noting_;                         // keep_records() waits here
+  std::map<NodeId, rpc::Standing> standings_;  // of the disks in seen_, at their last handshakes
+  mutable std::map<NodeId, Instant> heard_;    // when the disk in seen_ last sent anything
+  WaitQueue noting_;                           // keep_records() waits here
   NodeId former_peer_;
   Instant former_peer_called_;
   bool parted_ = false;  // a peer whose position has changed disconnected since the last record

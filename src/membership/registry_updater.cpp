@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "membership/disks/first_disks.h"
 #include "placement/changes.h"
 #include "router/ask_shard.h"
 
@@ -26,7 +27,6 @@ RegistryUpdater::RegistryUpdater(const Parts& parts)
   parts.nodes.serve<ExchangeRegistry>(std::bind_front(&RegistryUpdater::answer, this));
 }
 
-// Returns the version in shard 0. It is below that of the copy after a salvage or a new cluster.
 Result<uint64_t> RegistryUpdater::refresh(Instant deadline) {
   DRUMLIN_ASSIGN(const std::string answer,
                  router::ask_shard(parts_.shards, 0, shard::GetRegistry{get().version}, deadline));
@@ -40,6 +40,7 @@ Status RegistryUpdater::check_upgraded(uint32_t needed) const {
   if (!parts_.durable) {
     return {Code::kFailedPrecondition, "a cluster with storage.kv = \"memory\" cannot change"};
   }
+  if (get().names_disks && needed <= shard::kNamedDisks) return {};
   for (const Member& member : parts_.config.members) {
     if (parts_.peer_disks.awaits_new_disk(member.id)) continue;
     const auto level = parts_.replicas.level_of(member.id);
@@ -99,6 +100,33 @@ Status RegistryUpdater::impose(const Edit& edit) {
   return {};
 }
 
+// The id that the founders begin with follows from their settings. Empty disks with the same
+// settings must not found a second cluster that passes for this one.
+void RegistryUpdater::draw_cluster_id(Registry& first) {
+  const std::string drawn = parts_.runtime.secure_bytes(first.cluster_id.size());
+  std::ranges::copy(drawn, first.cluster_id.begin());
+}
+
+bool RegistryUpdater::may_name_disks() const {
+  return parts_.durable && std::ranges::all_of(get().nodes, [this](const auto& each) {
+           return get().is_joining(each.first) ||
+                  (parts_.nodes.connected(each.first) &&
+                   parts_.replicas.level_of(each.first) >= shard::kNamedDisks);
+         });
+}
+
+Status RegistryUpdater::name_disks(const Survey& survey, Instant deadline) {
+  const Mutex::Guard guard(changing_);
+  DRUMLIN_ASSIGN(const uint64_t stored, refresh(deadline));
+  Registry next = get();
+  if (next.names_disks) return {};
+  if (!agree_on_disks(next, survey)) return {Code::kAborted, "not all nodes reach each other"};
+  if (next.version == 0 && (next.nodes.size() == 1 || is_new_cluster(next, survey)))
+    draw_cluster_id(next);
+  name_first_disks(next, survey, parts_.config.moves_replicas);
+  return write(stored, std::move(next), deadline);
+}
+
 Status RegistryUpdater::try_change(const Edit& edit, Instant deadline) {
   // Of concurrent changes only one could succeed, and the others would flood shard 0.
   const Mutex::Guard guard(changing_);
@@ -109,13 +137,10 @@ Status RegistryUpdater::try_change(const Edit& edit, Instant deadline) {
   Registry next = get();
   DRUMLIN_TRY(edit(next));
   if (get().version == 0) {
-    // The id of a single node follows from its configuration. If its disk is lost later, an empty
-    // one must not found a second cluster with the same id.
+    if (may_name_disks())
+      return {Code::kAborted, "the first registry waits until all nodes reach each other"};
     Registry first = get();
-    if (first.nodes.size() == 1) {
-      const std::string drawn = parts_.runtime.secure_bytes(first.cluster_id.size());
-      std::ranges::copy(drawn, first.cluster_id.begin());
-    }
+    if (first.nodes.size() == 1) draw_cluster_id(first);
     // A change of its own: no controller would find and spread a first change that was cut short.
     DRUMLIN_TRY(write(stored, std::move(first), deadline));
     return {Code::kAborted, "the registry was just created"};
@@ -175,12 +200,13 @@ void RegistryUpdater::correct_own_record(Registry& registry) const {
   if (!placement::check_room(registry).ok()) own->second.host = std::move(former);
 }
 
-// Only the registry can give shard 0 more voters than its founders, or separate the replicas of
-// founders that share a host.
+// Below the feature level of name_disks(). Only the registry can give shard 0 more voters than its
+// founders, or separate the replicas of founders that share a host.
 void RegistryUpdater::enroll_if_needed() {
+  if (may_name_disks()) return;
   const Config& config = parts_.config;
   const bool is_large =
-      config.enrolls_itself && config.members.size() >= Registry::kCatalogueVoters &&
+      config.moves_replicas && config.members.size() >= Registry::kCatalogueVoters &&
       parts_.replicas.leader(0) == config.id && check_upgraded(shard::kCatalogueRecovery).ok();
   const bool has_host = !config.host.empty() && config.members.size() > 1 && check_hosts().ok();
   if (!is_large && !has_host) return;

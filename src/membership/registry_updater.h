@@ -11,6 +11,7 @@
 #include "membership/local_node.h"
 #include "membership/local_registry.h"
 #include "membership/peer_disks.h"
+#include "membership/survey.h"
 #include "replica/replica_set.h"
 
 namespace drumlin::router {
@@ -49,11 +50,21 @@ class RegistryUpdater {
   const placement::ShardTable& table() const { return parts_.copy.table(); }
 
   // Changes the original, and spreads the result. `edit` may be called several times, and must not
-  // yield, nor change the version or the number of shards; its refusal changes nothing. The first
-  // change of a cluster creates the registry.
+  // yield, nor change the version or the number of shards; its refusal changes nothing. Below the
+  // feature level of name_disks(), the first change of a cluster creates the registry.
   // kUnavailable: it may or may not be done.
   using Edit = std::function<Status(placement::Registry&)>;
   Status change(const Edit& edit, Instant deadline);
+
+  // Adopts the original. Returns its version, which is below that of the copy after a salvage or a
+  // new cluster.
+  Result<uint64_t> refresh(Instant deadline);
+
+  // Whether all nodes are connected, and serve the feature level for the next call.
+  bool may_name_disks() const;
+  // The step of first_disks.h, which also creates the registry if there is none. kAborted,
+  // kUnavailable and others: try again later.
+  Status name_disks(const Survey& survey, Instant deadline);
 
   // For a shard 0 that is lost: changes this node's copy, gives it a version above any that the
   // lost nodes can have had, and spreads it. The restarted shard 0 stores it later.
@@ -67,15 +78,14 @@ class RegistryUpdater {
   // Afterwards both nodes have the newer copy. kUnsupported: the peer has an older release.
   Status exchange(NodeId peer);
 
-  // Exchanges copies, and keeps this node's record up to date, until `stop`. Creates
-  // the registry of five or more founders, or of those with hosts. In a fiber of its own.
+  // Exchanges copies, and keeps this node's record up to date, until `stop`. In a fiber of its own.
   void run(Cancellation& stop);
 
  private:
-  Result<uint64_t> refresh(Instant deadline);
   Status try_change(const Edit& edit, Instant deadline);
   Status write(uint64_t expected, placement::Registry next, Instant deadline);
   void spread(placement::Registry next);
+  void draw_cluster_id(placement::Registry& first);
   void enroll_if_needed();
   Result<uint64_t> call(NodeId peer, std::string registry);
   Result<ExchangeRegistry> answer(const ExchangeRegistry& request);

@@ -2,18 +2,25 @@
 
 #include <algorithm>
 
+#include "placement/disks.h"
+
 namespace drumlin::membership {
 namespace {
 
 constexpr Duration kReportTimeout = 2s;
 constexpr Duration kSizeLifetime = 5s;
 
-NodeReport::Shard report_of(uint32_t number, const raft::Raft& core, uint64_t bytes) {
+NodeReport::Shard report_of(const placement::Registry& registry, uint32_t number,
+                            const raft::Raft& core, uint64_t bytes) {
   const raft::Membership& members = core.members();
   placement::Replicas replicas{members.joint() ? members.outgoing : members.voters, members.all()};
   std::erase_if(replicas.learners, [&](NodeId node) { return replicas.voters.contains(node); });
+  const auto is_retired = [&](NodeId node) {
+    return placement::is_retired(registry, node, members.disk_of(node));
+  };
   const bool settled =
       core.committed_members() && !members.joint() &&
+      std::ranges::none_of(members.all(), is_retired) &&
       std::ranges::all_of(members.learners, [&](NodeId node) { return core.is_complete(node); });
   return {number, core.term(), std::move(replicas), settled, bytes};
 }
@@ -42,6 +49,11 @@ NodeReport Reports::own() {
   const replica::Space& space = parts_.replicas.space();
   NodeReport out;
   out.incarnation = parts_.identity.incarnation;
+  if (parts_.config.feature_level >= shard::kNamedDisks) {
+    out.boot = parts_.identity.boot;
+    out.admitted = parts_.peer_disks.admitted();
+    out.just_admitted = parts_.peer_disks.just_admitted();
+  }
   out.version = parts_.registry.get().version;
   out.boot_id = parts_.runtime.boot_id();
   busy_ <<= 1;
@@ -69,7 +81,7 @@ NodeReport Reports::own() {
     // Without a size the shard would be planned as an empty one.
     if (!leads(*group) || sizes_[number].valid_until == Instant()) continue;
     const replica::Applier::Bytes& bytes = sizes_[number].bytes;
-    out.led.push_back(report_of(number, group->core(), bytes.objects));
+    out.led.push_back(report_of(parts_.registry.get(), number, group->core(), bytes.objects));
     if (bytes.local != bytes.objects || bytes.striped != 0)
       out.sizes[number] = {bytes.local - bytes.striped, bytes.striped};
   }

@@ -6,6 +6,7 @@
 
 #include "membership/local_node.h"
 #include "membership/local_registry.h"
+#include "membership/peer_disks.h"
 #include "membership/survey.h"
 #include "replica/replica_set.h"
 
@@ -15,6 +16,7 @@ class Reports {
  public:
   struct Parts : LocalNode {
     const LocalRegistry& registry;
+    const PeerDisks& peer_disks;
     replica::ReplicaSet& replicas;
     const drives::DriveSet* drives;  // null if the kv is in memory
   };

@@ -43,6 +43,9 @@ struct NodeReport {
     void fields(auto& a) { a(of_replica, striped); }
   };
   std::map<uint32_t, Size> sizes = {};  // by shard; absent: each replica stores Shard::bytes
+  uint64_t boot = 0;                    // 0: its release does not say this and the next two
+  bool admitted = false;                // its disk has taken part
+  bool just_admitted = false;           // only since its start
 
   placement::ShardLoad load_of(const Shard& shard) const {
     const auto found = sizes.find(shard.number);
@@ -55,8 +58,9 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    if (a.more(!boot_id.empty() || !sizes.empty())) a(boot_id);
-    if (a.more(!sizes.empty())) a(sizes);
+    if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0)) a(boot_id);
+    if (a.more(!sizes.empty() || boot != 0)) a(sizes);
+    if (a.more(boot != 0)) a(boot, admitted, just_admitted);
   }
 };
 struct GetReport {

@@ -3,6 +3,7 @@
 #include "node/admin/join_status.h"
 #include "node/parts.h"
 #include "node/recovery/commit_file.h"
+#include "placement/disks.h"
 
 namespace drumlin::node {
 namespace {
@@ -35,14 +36,28 @@ Status Node::Parts::find_cluster(Cancellation& stop) {
   return {};
 }
 
-// The registry records the disk of a new node, so that a join does not wait for all others.
+// A fresh disk takes part once the registry names it. Only at the first start of a cluster, and
+// below the level of named disks, all others must record it instead.
 void Node::Parts::admit_if_due() {
   if (peer_disks->admitted() || failed.cancelled()) return;
-  if (registry->get().nodes.at(config.id).incarnation == identity.incarnation) {
-    peer_disks->join();
-  } else {
+  const placement::NodeRecord* const own = registry->record_of_disk(identity.incarnation);
+  if (own == nullptr) {
     peer_disks->admit_if_complete();
+  } else if (identity.boot <= placement::first_boot_of(*own)) {
+    restart_on_new_disk({placement::first_boot_of(*own), {}, /*stands_in=*/false});
+  } else {
+    replicas->set_disk(own->disk);
+    peer_disks->join();
   }
+}
+
+// The next start has a boot counter above those of the lost disk.
+void Node::Parts::restart_on_new_disk(LostDiskBounds bounds) {
+  lost_disk = std::move(bounds);
+  observer.log.warn("node", "this disk replaces a lost one: restarting to restore its shards",
+                    {{"after_boot", lost_disk->boot}});
+  runtime.probe("node.disk_replaced");
+  failed.cancel();
 }
 
 // For a disk that has taken part before: waits until the other nodes have admitted this run.
@@ -59,25 +74,28 @@ void Node::Parts::join() {
   }
   if (failed.cancelled() || registry->get().nodes.at(config.id).incarnation == identity.incarnation)
     return;
-  std::optional<LostDiskBounds> found = replacement->lost_disk_bounds(failed);
+  std::optional<LostDiskBounds> found = older_replacement->lost_disk_bounds(failed);
   // The orderly stop in progress must see either all changes or none.
-  if (failed.cancelled()) return;
-  if (!found) {
+  if (failed.cancelled() || peer_disks->awaits_registry()) return;
+  if (found) {
+    restart_on_new_disk(std::move(*found));
+  } else if (config.may_found) {
     peer_disks->join();
-    return;
+  } else {
+    not_wanted(
+        {Code::kFailedPrecondition,
+         "no other node has run with this one yet, and cluster.may_found is false. Mount the "
+         "nodes' disks. To start a new cluster, remove that setting"});
   }
-  lost_disk = std::move(found);
-  observer.log.warn("node", "this disk replaces a lost one: restarting to restore its shards",
-                    {{"after_boot", lost_disk->boot}});
-  runtime.probe("node.disk_replaced");
-  failed.cancel();
 }
 
-// Waits until all copies that were lost with a replaced disk are restored.
+// Notes when all copies that were lost with a replaced disk are restored.
 void Node::Parts::await_copies() {
-  while (data->superblock->get().others_lack) {
-    if (!runtime.sleep_for(kLookForCopies, &failed).ok()) return;
-    if (replacement->copies().incomplete > 0) continue;
+  while (runtime.sleep_for(kLookForCopies, &failed).ok()) {
+    if (!data->superblock->get().others_lack) continue;
+    // Another disk may be retired during the count.
+    const uint64_t version = registry->get().version;
+    if (replacement->copies().incomplete > 0 || registry->get().version != version) continue;
     data->change_superblock([](wal::Superblock& block) { block.others_lack = false; });
     runtime.probe("node.copies_complete");
     observer.log.info("node", "every shard has all its copies again", {});

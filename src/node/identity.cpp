@@ -33,6 +33,24 @@ Result<bool> is_our_cluster(Runtime& runtime, const Config& config, const rpc::C
   return record.next_cluster_id == config.cluster_id();
 }
 
+Status refuse_other_nodes(const std::string& root) {
+  return refuse(
+      fmt::format("data directory {} was made with another cluster.shards or another set of "
+                  "cluster.nodes; both are fixed at the first start. To add a node, start it with "
+                  "--join",
+                  root));
+}
+
+Status refuse_other_cluster(const std::string& root) {
+  return refuse(
+      fmt::format("data directory {} belongs to another cluster (cluster.name and "
+                  "cluster.nodes must be those of the first start, and cluster.secret that of "
+                  "the last). To change the secret, first start with the old one, and with the "
+                  "new one as cluster.new_secret. If this node has already run with the new one "
+                  "alone, keep that, and finish the change on the other nodes",
+                  root));
+}
+
 }  // namespace
 
 std::vector<rpc::ClusterId> other_cluster_ids(const Config& given, const Config& config) {
@@ -89,25 +107,11 @@ Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config) {
     return refuse(fmt::format("data directory {} belongs to node {}, this is node {}", root,
                               block->node.value(), config.id.value()));
   }
-  if (block->shard_table != table) {
-    return refuse(fmt::format(
-        "data directory {} was made with another cluster.shards or another set of "
-        "cluster.nodes; both are fixed at the first start. To add a node, start it with "
-        "--join",
-        root));
-  }
+  if (block->shard_table != table) return refuse_other_nodes(root);
   // A disk that no other node has recorded has no obligations, so a typing error of the first start
   // may be corrected.
   DRUMLIN_ASSIGN(const bool ours, is_our_cluster(runtime, config, block->cluster_id));
-  if (!ours && block->admitted) {
-    return refuse(
-        fmt::format("data directory {} belongs to another cluster (cluster.name and "
-                    "cluster.nodes must be those of the first start, and cluster.secret that of "
-                    "the last). To change the secret, first start with the old one, and with the "
-                    "new one as cluster.new_secret. If this node has already run with the new one "
-                    "alone, keep that, and finish the change on the other nodes",
-                    root));
-  }
+  if (!ours && block->admitted) return refuse_other_cluster(root);
   if (block->kv_engine != config.kv_engine) {
     return refuse(fmt::format("data directory {} was made with storage.kv = \"{}\", not \"{}\"",
                               root, block->kv_engine, config.kv_engine));
@@ -119,6 +123,26 @@ Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config) {
                     root, block->outdated));
   }
   return InitialDisk{false, *block};
+}
+
+Status check_founders_settings(Runtime& runtime, const Config& given, const Config& config,
+                               const wal::Superblock& block) {
+  if (block.enrollment.empty()) return {};
+  const std::string stored = membership::Enrollment::decode(block.enrollment)->settings_id;
+  if (stored.empty() || given.joins) return {};
+  if (membership::planned_table(given).encode() != block.shard_table)
+    return refuse_other_nodes(runtime.disk().root());
+  if (!block.admitted) return {};
+  const auto is_stored = [&](const std::string& secret) {
+    return as_view(given.id_of_founders(secret, given.members)) == stored;
+  };
+  if (std::ranges::any_of(config.cluster_secrets(), is_stored)) return {};
+  DRUMLIN_ASSIGN(const RotationRecord record, read_rotation_record(runtime));
+  const auto was_announced = [&](const std::string& secret) {
+    return given.id_of_founders(secret, given.members) == record.next_cluster_id;
+  };
+  if (std::ranges::any_of(config.cluster_secrets(), was_announced)) return {};
+  return refuse_other_cluster(runtime.disk().root());
 }
 
 Status enter_disk(Runtime& runtime, observe::Observer observer, const Config& config,

@@ -33,6 +33,11 @@ std::vector<rpc::ClusterId> other_cluster_ids(const Config& given, const Config&
 // outdated. kCorrupt: the superblock cannot be read.
 Result<InitialDisk> inspect_disk(Runtime& runtime, const Config& config);
 
+// While a cluster has only its founders, their settings must still describe it. `config`: `given`
+// with what the disk adds. Yields. kFailedPrecondition, as above.
+Status check_founders_settings(Runtime& runtime, const Config& given, const Config& config,
+                               const wal::Superblock& block);
+
 // Records this start: formats a fresh disk, raises the boot counter, stores the run. `store`: null
 // if the disk is fresh. Call it after the log has been read: until then the superblock says during
 // which boot of the machine the log was written. Yields.

@@ -115,19 +115,23 @@ Node::~Node() = default;
 
 Status Node::Parts::open(Cancellation& stop) {
   DRUMLIN_ASSIGN(InitialDisk found, inspect_disk(runtime, config));
+  DRUMLIN_TRY(check_founders_settings(runtime, given, config, found.block));
   if (found.fresh) {
     found.block.peers = granted_disks.present;
     found.block.retired = granted_disks.retired;
   }
+  if (found.fresh && !config.may_found && !config.enrolled && config.members.size() == 1) {
+    return {Code::kFailedPrecondition,
+            fmt::format("data directory {} is empty, and cluster.may_found is false. Mount the "
+                        "node's disk, or replace it and start with --join. To start a new cluster, "
+                        "remove that setting",
+                        runtime.disk().root())};
+  }
   DRUMLIN_TRY(fit_sizes_to_reserve(runtime, config));
-  const auto store = [this](const membership::Enrollment& next) {
-    data->change_superblock([&](wal::Superblock& block) {
-      block.enrollment = next.encode();
-      block.cluster_id = next.registry.cluster_id;
-    });
-  };
   registry = std::make_unique<membership::LocalRegistry>(
-      runtime, config, membership::LocalRegistry::Events{store, [this] { registry_changed(); }});
+      runtime, config,
+      membership::LocalRegistry::Events{std::bind_front(&Parts::store_enrollment, this),
+                                        [this] { registry_changed(); }});
   const placement::ShardTable table = membership::planned_table(config);
   replica::Voters voters;
   for (size_t shard = 0; shard < table.shards(); ++shard)
@@ -138,6 +142,7 @@ Status Node::Parts::open(Cancellation& stop) {
   build_replicas(found, std::move(voters));
   if (const Status opened = replicas->open(logs); !opened.ok()) return data->explain(opened);
   if (services->options.reset_members) registry->members_were_reset();
+  registry->store_settings_id();
   load_commits(self, replicas->groups());
   build_membership();
   return {};
@@ -149,14 +154,16 @@ void Node::Parts::build_identity() {
   identity.found = {data->wal->found().value(), data->hard_states->changes()};
   if (config.peer_tls) identity.encrypt = encrypt;
   peer_disks = std::make_unique<membership::PeerDisks>(
-      runtime, observer, config, *data->superblock,
+      runtime, observer, config, registry->get(), *data->superblock,
       membership::PeerDisks::Events{
-          [this] { replicas->admit(); }, [this](const Status& why) { not_wanted(why); },
+          [this] {
+            if (!failed.cancelled()) replicas->admit();
+          },
+          [this](const Status& why) { not_wanted(why); },
           [this] {
             return rpc::DiskPosition{data->wal->synced().value(), data->hard_states->changes()};
           },
-          [this] { runtime.spawn("join", [this] { join(); }); },
-          [this](NodeId node) { return registry->get().is_joining(node); }});
+          [this] { runtime.spawn("join", [this] { join(); }); }});
   agreement = std::make_unique<membership::Agreement>(
       runtime, observer, config, nodes, [this](NodeId node) {
         const auto seen = peer_disks->seen().find(node);
@@ -170,6 +177,8 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
       runtime, observer, *data->wal, *data->hard_states, *data->kv, data->bodies, hooks.replicas,
       *data->superblock, nodes, *cluster, replica_options(config)});
   services->options.log_may_be_short = found.block.loose && !found.block.clean;
+  if (const auto* const own = registry->record_of_disk(identity.incarnation))
+    services->options.disk = own->disk;
   services->options.reset_members = registry->enrollment().resets_members;
   services->options.alone = registry->has_sole_copies();
   services->files = data->files.get();
@@ -184,8 +193,8 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
   replicas =
       std::make_unique<replica::ReplicaSet>(*services, std::move(voters), replica::Outbox::Peers());
   router = std::make_unique<router::Router>(
-      runtime, observer, router::Origin{config.id, identity.boot}, registry->table(), *replicas,
-      nodes, router_settings(config, configured));
+      runtime, observer, router::Origin{config.id, identity.boot, identity.run}, registry->table(),
+      *replicas, nodes, router_settings(config, configured));
   remotes =
       std::make_unique<remote::Remotes>(runtime, observer, router::Origin{config.id, identity.boot},
                                         *router, *replicas, configured.remotes);
@@ -196,12 +205,15 @@ void Node::Parts::build_membership() {
   build(updater, *registry, router->shards(), *replicas, *peer_disks, data->kv->durable());
   build(disk_exchange, *peer_disks);
   build(address_book, *registry, *peer_disks, encrypt, [this] { update_members(); });
-  build(reports, *registry, *replicas, data->drives.get());
+  build(reports, *registry, *peer_disks, *replicas, data->drives.get());
   build(controller, *updater, *reports, *replicas);
   build(catalogue_copy, *registry, *services, *replicas, *router);
   catalogue_copy->load();
   build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy);
-  build(replacement, *updater, *peer_disks, *disk_exchange, *replicas, *recovery);
+  build(disk_views, *peer_disks, *replicas);
+  build(older_replacement, *updater, *peer_disks, *disk_exchange, *replicas, *disk_views,
+        *recovery);
+  build(replacement, *updater, *replicas, *disk_views, *recovery, *older_replacement);
   build(completeness, *registry, *data, *services, *replicas);
   build(rotation, *registry, *agreement, *router);
 }
@@ -222,10 +234,37 @@ void Node::Parts::build_views() {
   build(slow_requests, *tracer);
 }
 
+void Node::Parts::store_enrollment(const membership::Enrollment& next) {
+  const placement::Registry& last = registry->get();
+  const auto has_lost_disk = [&](const auto& each) {
+    const auto before = last.nodes.find(each.first);
+    return before != last.nodes.end() && before->second.boot_range < each.second.boot_range;
+  };
+  const bool lacks_copies =
+      last.names_disks && std::ranges::any_of(next.registry.nodes, has_lost_disk);
+  // A disk that has taken part under one id must not go on under another: it may have founded a
+  // second cluster before it met this one.
+  const auto own = next.registry.nodes.find(config.id);
+  const bool names_other_disk =
+      next.registry.names_disks && own != next.registry.nodes.end() &&
+      (own->second.incarnation != identity.incarnation || own->second.disk != replicas->disk());
+  data->change_superblock([&](wal::Superblock& block) {
+    if (block.admitted && names_other_disk) {
+      block.outdated = fmt::format(
+          "the cluster has been told that this disk of node {0} is lost (drumlin admin replace "
+          "{0}), and goes on without it: start node {0} with an empty data directory",
+          config.id.value());
+    }
+    block.enrollment = next.encode();
+    block.cluster_id = next.registry.cluster_id;
+    block.others_lack = block.others_lack || lacks_copies;
+  });
+}
+
 // Passes a newer registry to the parts that depend on it.
 void Node::Parts::registry_changed() {
   const placement::Registry& now = registry->get();
-  // The first registry gives a single node the id and the secret with which it can grow.
+  // The first registry has the cluster's final id, and gives a single node a secret to grow with.
   if (!config.enrolled) {
     config.enrolled = {now.cluster_id, {}, membership::planned_table(config).encode(), {}};
     if (config.cluster_secret.empty()) config.cluster_secret = registry->enrollment().secret;
@@ -237,6 +276,10 @@ void Node::Parts::registry_changed() {
     log.warn("membership", "this node was removed from the cluster, and stops", {});
     runtime.probe("membership.removed");
     failed.cancel();
+    return;
+  }
+  if (const std::string& why = data->superblock->get().outdated; !why.empty()) {
+    not_wanted({Code::kRefused, why});
     return;
   }
   config.enrolled->last_id = now.last_id;
@@ -377,10 +420,12 @@ Status Node::Parts::stop_in_order() {
   replicas->stop();
   fronts->drain(after(runtime.clock(), kAnswerTime));
   if (audit) audit->stop();
-  // In a cluster that has changed, the lost disk may have had a replica of any shard.
+  // Below the level of named disks, the new disk stands in for the lost one. In a cluster that has
+  // changed, that may have had a replica of any shard.
   std::vector<GroupId> lost_groups;
   for (const auto& [id, group] : replicas->groups()) {
-    if (lost_disk && (config.enrolled || group->life().held())) lost_groups.push_back(id);
+    if (lost_disk && lost_disk->stands_in && (config.enrolled || group->life().held()))
+      lost_groups.push_back(id);
   }
   if (lost_disk) {
     // The lost disk may have voted in this term, so this node records a vote for itself, and cannot

@@ -64,6 +64,8 @@ struct Node::Parts {
   std::unique_ptr<membership::Controller> controller;
   std::unique_ptr<CatalogueCopy> catalogue_copy;
   std::unique_ptr<ShardRecovery> recovery;
+  std::unique_ptr<DiskViews> disk_views;
+  std::unique_ptr<OlderReplacement> older_replacement;
   std::unique_ptr<Replacement> replacement;
   std::unique_ptr<Completeness> completeness;
   std::unique_ptr<Rotation> rotation;
@@ -102,6 +104,7 @@ struct Node::Parts {
   void build_membership();
   void build_views();
   void start();
+  void store_enrollment(const membership::Enrollment& next);
   void registry_changed();
   // After the registry or the address book has changed. Neither yields.
   void update_members();
@@ -115,6 +118,7 @@ struct Node::Parts {
   void admit_if_due();
   void take_part();
   void join();
+  void restart_on_new_disk(LostDiskBounds bounds);
   void await_copies();
 
   Status fatal;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "placement/disks.h"
 #include "placement/slots.h"
 
 namespace drumlin::placement {
@@ -18,6 +19,7 @@ Status refusal(std::string message) {
 }
 
 void begin_to_balance(Registry& registry) {
+  registry.allow_moves();
   if (registry.balance == Registry::Balance::kUntilFirstChange)
     registry.balance = Registry::Balance::kOn;
 }
@@ -36,7 +38,8 @@ Status claim_token(Registry& registry, uint64_t token, NodeId node, WallTime now
 }  // namespace
 
 Status check_room(const Registry& registry) {
-  const size_t fixed_bytes = registry.needs_level_of_hosts() ? 32 : 27;  // of each node
+  // Of each node.
+  const size_t fixed_bytes = registry.names_disks ? 44 : registry.needs_level_of_hosts() ? 32 : 27;
   size_t bytes = 0;
   for (const auto& [id, node] : registry.nodes)
     bytes += fixed_bytes + node.address.host.size() + node.zone.size() + node.host.size();
@@ -65,6 +68,7 @@ NodeId node_at(const Registry& registry, const NodeAddress& address) {
 
 Status add_token(Registry& registry, uint64_t token, WallTime now, Duration lifetime) {
   std::erase_if(registry.tokens, [now](const auto& each) { return each.second.expires < now; });
+  registry.allow_moves();
   registry.tokens.try_emplace(token, Token{now + lifetime, {}});
   if (registry.tokens.size() <= kMaxTokens) return {};
   return refusal(fmt::format("{} tokens are unused: use them, or let them expire", kMaxTokens));
@@ -90,6 +94,7 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
   // An unfinished join has nothing to drain, and in any other state would pass for a founder.
   if (registry.is_joining(former)) registry.nodes.erase(former);
   if (registry.nodes.contains(former)) registry.nodes.at(former).state = State::kDraining;
+  registry.allow_moves();
   registry.last_id = id;
   registry.nodes[id] = {State::kJoining, applicant.address, applicant.zone, 0, applicant.host};
   DRUMLIN_TRY(check_room(registry));
@@ -99,6 +104,7 @@ Result<NodeId> join(Registry& registry, const Applicant& applicant, WallTime now
 void confirm_join(Registry& registry, NodeId node, uint64_t incarnation) {
   NodeRecord& record = registry.nodes.at(node);
   record.state = State::kActive;
+  if (registry.names_disks) enter_disk(registry, node, incarnation);
   record.incarnation = incarnation;
   std::erase_if(registry.tokens, [node](const auto& each) { return each.second.used_by == node; });
   begin_to_balance(registry);
@@ -200,6 +206,7 @@ Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to) 
   }
   record.retarget(std::move(next));
   record.pinned = true;
+  registry.allow_moves();
   return {};
 }
 
@@ -215,6 +222,7 @@ Status set_coding(Registry& registry, coding::Scheme scheme) {
         "join more {} first",
         scheme.name(), nodes_needed(scheme), registry.hosts_word(), nodes, registry.hosts_word()));
   }
+  registry.allow_moves();
   registry.coding.scheme = scheme;
   ++registry.coding.changes;
   return {};

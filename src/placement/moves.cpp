@@ -267,7 +267,10 @@ class MovePlanner {
     }
     keep_voters(shard, min, chosen);
     // An even number of voters survives no more failures than one voter fewer.
-    const bool all_vote = chosen.size() % 2 == 1 || chosen.size() <= min;
+    // But two voters stay two, also while the disk of one is replaced.
+    const bool all_vote =
+        chosen.size() % 2 == 1 || chosen.size() <= min ||
+        (chosen.size() == 2 && Nodes(chosen.begin(), chosen.end()) == record.target.voters);
     const auto learners = all_vote ? chosen.end() : chosen.end() - 1;
     const bool drains = std::ranges::any_of(record.target.all(), [this](NodeId id) {
       return registry_.nodes.at(id).state == NodeRecord::State::kDraining && nodes_.at(id).load.up;
@@ -414,6 +417,7 @@ std::string_view name_of(Move::Reason reason) {
 }
 
 std::vector<Move> plan_moves(const Registry& registry, const Load& load) {
+  if (registry.is_fixed()) return {};
   return MovePlanner(registry, load).plan();
 }
 

@@ -14,8 +14,14 @@ constexpr uint8_t kRegistryFormatWithCoding = 2;
 constexpr uint8_t kRegistryFormatWithHosts = 3;
 // With the nodes' declined slots after that.
 constexpr uint8_t kRegistryFormatWithSlots = 4;
+// With the nodes' disks after that.
+constexpr uint8_t kRegistryFormatWithDisks = 5;
 constexpr uint8_t kMoving = 1;
 constexpr uint8_t kPinned = 2;
+// From kRegistryFormatWithDisks on. All shards of a lost disk move at once, and must fit into the
+// superblock.
+constexpr uint8_t kVotersOfTarget = 4;
+constexpr uint8_t kHoldersOfTarget = 8;
 
 void put_nodes(Writer& out, const Nodes& nodes) {
   out.u8(static_cast<uint8_t>(nodes.size()));
@@ -50,13 +56,18 @@ NodeRecord take_node(Reader& in) {
 }
 
 // A shard that does not move is where its target says.
-void put_shard(Writer& out, const ShardRecord& shard) {
-  out.u8(static_cast<uint8_t>((shard.moving ? kMoving : 0) | (shard.pinned ? kPinned : 0)));
+void put_shard(Writer& out, const ShardRecord& shard, uint8_t format) {
+  unsigned flags = (shard.moving ? kMoving : 0U) | (shard.pinned ? kPinned : 0U);
+  if (shard.moving && format >= kRegistryFormatWithDisks) {
+    if (shard.voters == shard.target.voters) flags |= kVotersOfTarget;
+    if (shard.holders == shard.target.all()) flags |= kHoldersOfTarget;
+  }
+  out.u8(static_cast<uint8_t>(flags));
   put_nodes(out, shard.target.voters);
   put_nodes(out, shard.target.learners);
   if (!shard.moving) return;
-  put_nodes(out, shard.voters);
-  put_nodes(out, shard.holders);
+  if ((flags & kVotersOfTarget) == 0) put_nodes(out, shard.voters);
+  if ((flags & kHoldersOfTarget) == 0) put_nodes(out, shard.holders);
 }
 
 ShardRecord take_shard(Reader& in) {
@@ -65,13 +76,14 @@ ShardRecord take_shard(Reader& in) {
   out.moving = (flags & kMoving) != 0;
   out.pinned = (flags & kPinned) != 0;
   out.target = {take_nodes(in), take_nodes(in)};
-  out.voters = out.moving ? take_nodes(in) : out.target.voters;
-  out.holders = out.moving ? take_nodes(in) : out.target.all();
+  out.voters = out.moving && (flags & kVotersOfTarget) == 0 ? take_nodes(in) : out.target.voters;
+  out.holders = out.moving && (flags & kHoldersOfTarget) == 0 ? take_nodes(in) : out.target.all();
   return out;
 }
 
 // The lowest that can hold it.
 uint8_t format_of(const Registry& registry) {
+  if (registry.names_disks) return kRegistryFormatWithDisks;
   const auto declines = [](const auto& each) { return each.second.declined_slots > 0; };
   if (std::ranges::any_of(registry.nodes, declines)) return kRegistryFormatWithSlots;
   if (registry.has_hosts()) return kRegistryFormatWithHosts;
@@ -82,7 +94,8 @@ bool is_consistent(const Registry& registry) {
   const auto valid_node = [&](const auto& each) {
     return each.first != NodeId() && each.first <= registry.last_id &&
            each.second.state <= NodeRecord::State::kDead &&
-           each.second.declined_slots <= NodeRecord::kAllSlots;
+           each.second.declined_slots <= NodeRecord::kAllSlots &&
+           each.second.disk.value() <= registry.version;
   };
   const auto valid_shard = [&](const ShardRecord& shard) {
     const Nodes all = shard.target.all();
@@ -95,7 +108,9 @@ bool is_consistent(const Registry& registry) {
   };
   const coding::Scheme scheme = registry.coding.scheme;
   const bool valid_scheme = scheme == coding::Scheme() || (scheme.sound() && scheme.parity > 0);
-  return valid_scheme && registry.factor > 0 && registry.balance <= Registry::Balance::kOff &&
+  const auto last_balance =
+      registry.names_disks ? Registry::Balance::kFixed : Registry::Balance::kOff;
+  return valid_scheme && registry.factor > 0 && registry.balance <= last_balance &&
          !registry.shards.empty() && std::ranges::all_of(registry.nodes, valid_node) &&
          std::ranges::all_of(registry.shards, valid_shard);
 }
@@ -215,7 +230,7 @@ std::string Registry::encode() const {
   }
   out.u32(static_cast<uint32_t>(shards.size()));
   for (const ShardRecord& shard : shards)
-    put_shard(out, shard);
+    put_shard(out, shard, format);
   out.u32(static_cast<uint32_t>(tokens.size()));
   for (const auto& [id, token] : tokens) {
     out.u64(id);
@@ -233,13 +248,18 @@ std::string Registry::encode() const {
   if (format < kRegistryFormatWithSlots) return bytes;
   for (const auto& [id, node] : nodes)
     out.u8(node.declined_slots);
+  if (format < kRegistryFormatWithDisks) return bytes;
+  for (const auto& [id, node] : nodes) {
+    out.u64(node.disk.value());
+    out.u32(node.boot_range);
+  }
   return bytes;
 }
 
 Result<Registry> Registry::decode(std::string_view bytes) {
   Reader in(bytes);
   const uint8_t format = in.u8();
-  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithSlots))
+  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithDisks))
     return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
   Registry out;
   out.version = in.u64();
@@ -264,6 +284,12 @@ Result<Registry> Registry::decode(std::string_view bytes) {
   }
   for (auto& [id, node] : out.nodes) {
     if (format >= kRegistryFormatWithSlots) node.declined_slots = in.u8();
+  }
+  out.names_disks = format >= kRegistryFormatWithDisks;
+  for (auto& [id, node] : out.nodes) {
+    if (!out.names_disks) break;
+    node.disk = DiskId(in.u64());
+    node.boot_range = in.u32();
   }
   if (!in.done() || format != format_of(out) || !is_consistent(out))
     return Status(Code::kCorrupt, "malformed registry");

@@ -2,7 +2,7 @@
 //
 // It is one row of shard 0, changed by compare-and-set, and every node keeps a copy. It holds
 // intentions and hints: only a shard's log says who its members are. So an outdated copy costs
-// time, but never a wrong answer.
+// time, but never a wrong answer. It also says which disk each node has: see disks.h.
 #pragma once
 
 #include <algorithm>
@@ -41,11 +41,15 @@ struct NodeRecord {
   State state = State::kActive;
   NodeAddress address;
   std::string zone;
-  uint64_t incarnation = 0;  // of the disk with which it joined; 0 for founders and in kJoining
-  std::string host = {};     // node.host: the machine that it shares. Empty: it has its own
+  // Of its disk; 0: it has none. Unless Registry::names_disks, that of the disk with which it
+  // joined, and 0 for founders.
+  uint64_t incarnation = 0;
+  std::string host = {};  // node.host: the machine that it shares. Empty: it has its own
   static constexpr uint8_t kAllSlots = 16;
   // The share of shards, in sixteenths, for whose slots this node is the last choice (slots.h).
   uint8_t declined_slots = 0;
+  DiskId disk = {};
+  uint32_t boot_range = 0;  // of its present or next disk: see disks.h
   bool operator==(const NodeRecord&) const = default;
 };
 std::string_view name_of(NodeRecord::State state);
@@ -95,7 +99,14 @@ struct Registry {
   static constexpr size_t kCatalogueVoters = 5;
   // Added to the version when shard 0 is lost: no lost copy is that far ahead.
   static constexpr uint64_t kVersionLeap = uint64_t{1} << 32;
-  enum class Balance : uint8_t { kUntilFirstChange, kOn, kOff };
+  enum class Balance : uint8_t {
+    kUntilFirstChange,  // off until a join, a drain or a new number of copies
+    kOn,
+    kOff,
+    // Until an operator's first change, not even the replicas of a dead node move. That is how
+    // earlier releases treated a cluster without a registry, so its upgrade moves nothing.
+    kFixed,
+  };
 
   uint64_t version = 0;  // 0: the founders' own view, which was never stored
   std::array<unsigned char, 16> cluster_id{};
@@ -107,6 +118,7 @@ struct Registry {
   std::map<uint64_t, Token> tokens;  // by their public half
   Backlog backlog;                   // for operators
   CodingChoice coding;
+  bool names_disks = false;  // false only until all nodes serve the feature level for that
   bool operator==(const Registry&) const = default;
 
   // The registry of a new cluster, at version 0.
@@ -131,6 +143,12 @@ struct Registry {
   const char* hosts_word() const { return has_hosts() ? "hosts" : "nodes"; }
   bool is_joining(NodeId node) const {
     return nodes.contains(node) && nodes.at(node).state == NodeRecord::State::kJoining;
+  }
+  // Whether no replica moves by itself. Those that share a host always do.
+  bool is_fixed() const { return balance == Balance::kFixed && !has_hosts(); }
+  // At an operator's change.
+  void allow_moves() {
+    if (balance == Balance::kFixed) balance = Balance::kUntilFirstChange;
   }
   bool was_removed(NodeId node) const { return node <= last_id && !nodes.contains(node); }
   // The number of copies that each shard should have now. It does not fall when nodes die.

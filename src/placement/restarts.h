@@ -35,6 +35,8 @@ struct ReplicaView {
   Nodes outgoing = {};  // the former voters during a change
   // Its log may have lost its end. Then its vote may count only together with all others.
   bool shortened = false;
+  DiskId disk = {};                     // the node's own
+  std::map<NodeId, DiskId> disks = {};  // of the voters, as raft::Membership::disks
 };
 constexpr bool is_valid(ReplicaView::Copy copy) {
   return copy <= ReplicaView::Copy::kWhole;
@@ -51,6 +53,9 @@ struct ShardRestart {
   bool empty = false;  // no node has a state
   uint64_t term = 0;   // above all that any node has seen
   uint64_t index = 0;  // beyond the end of any lost log
+  // Each majority had one of the remaining voters, so the host has every committed entry.
+  bool lossless = false;
+  std::map<NodeId, DiskId> disks = {};  // of host and learners, as raft::Membership::disks
   bool operator==(const ShardRestart&) const = default;
 };
 // Nothing: the shard can go on by itself. `hosts`: the nodes that may get an empty shard.
@@ -58,12 +63,13 @@ struct ShardRestart {
 Result<std::optional<ShardRestart>> plan_restart(uint32_t shard, const ShardViews& views,
                                                  const std::vector<NodeId>& hosts, WallTime now);
 
-// Whether new disks for the `lost` nodes can take their places while shard 0 has no leader. Only
-// founders can, and only if a founder remains. Any other node must join, which changes shard 0.
+// Only while the registry names no disks: whether new disks for the `lost` nodes can take their
+// places while shard 0 has no leader. Only founders can, and only if a founder remains. Any other
+// node must join, which changes shard 0.
 bool can_return_without_leader(const Registry& registry, const Nodes& lost);
 
 // Makes the new members the targets. The `lost` nodes count as dead, so that they are emptied at
-// once, and get nothing new.
+// once, and get nothing new. A lossless restart keeps its target, and waits for the new disks.
 void record_restarts(Registry& registry, const std::vector<ShardRestart>& restarts,
                      const Nodes& lost);
 

@@ -79,6 +79,10 @@ void Raft::begin_ballot(bool transfer) {
   votes_ = {};
   asked_ = {config_.self};
   ballot_is_transfer_ = transfer;
+  if (!config_.is_retired) return;
+  for (const NodeId node : members().all()) {
+    if (config_.is_retired(node, members().disk_of(node))) votes_.record_retired(node);
+  }
 }
 
 // Called again after each answer, which may name further witnesses.
@@ -152,6 +156,7 @@ bool Raft::up_to_date(const Message& m) const {
 // Any log may be the newest, and so the only one that can win. But voters with a state come first,
 // because other leaders only pass their log on.
 bool Raft::may_campaign() const {
+  if (is_mistaken()) return false;  // its own vote would count as that of the other disk
   if (alone() ? state_lost_ : disk_stalled_) return false;
   const bool has_nothing = log_.last_index() == (state_lost_ ? log_.start() : LogIndex());
   // If all copies are lost, an operator must restart the group: it must not begin again at entry 1.
@@ -167,7 +172,7 @@ void Raft::time_out() {
   }
   // As a candidate does: else the shard would seem to serve for ever. A replica that waits for
   // its first snapshot knows no members, and needs the name to accept that.
-  if (members().contains(config_.self)) leader_ = NodeId();
+  if (is_member()) leader_ = NodeId();
   reset_election_timer();
 }
 
@@ -219,6 +224,7 @@ void Raft::handle_vote_reply(const Message& m) {
   const bool pre = m.type == MessageType::kPreVoteReply;
   if (role_ != (pre ? Role::kPreCandidate : Role::kCandidate)) return;
   if (pre && !m.reject && m.term != term_ + 1) return;  // of an earlier campaign
+  if (members().has_other_disk(m.from, m.from_disk)) return;
   if (!m.reject && m.mark != 0) probe("raft.forgetful_vote");
   votes_.record(m.from, {!m.reject,
                          m.mark == 0 ? std::nullopt : std::optional(m.loss),

@@ -3,9 +3,13 @@
 // Voters change by joint consensus (Ongaro's thesis, 4.3): first the old and the new voters decide
 // together, each half by its own majority, then the new ones alone. So at no time can two disjoint
 // sets of replicas decide. Learners get the log, but never count.
+//
+// A member is one disk of a node. Another disk under the same number is a stranger to the group: it
+// can be added as a learner once the former has been removed.
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,15 +21,25 @@
 namespace drumlin::raft {
 
 struct Membership {
-  Nodes voters;    // in a joint state, the new half
-  Nodes outgoing;  // the old half; empty unless the state is joint
-  Nodes learners;  // in neither half
+  Nodes voters;                         // in a joint state, the new half
+  Nodes outgoing;                       // the old half; empty unless the state is joint
+  Nodes learners;                       // in neither half
+  std::map<NodeId, DiskId> disks = {};  // of the members whose disk is not 0
   bool operator==(const Membership&) const = default;
 
   bool joint() const { return !outgoing.empty(); }
   bool votes(NodeId node) const { return voters.contains(node) || outgoing.contains(node); }
   bool contains(NodeId node) const { return votes(node) || learners.contains(node); }
   Nodes all() const;
+  DiskId disk_of(NodeId node) const {
+    const auto found = disks.find(node);
+    return found == disks.end() ? DiskId() : found->second;
+  }
+  void set_disk(NodeId node, DiskId disk);
+  // Whether the node is a member with a disk other than this one.
+  bool has_other_disk(NodeId node, DiskId disk) const {
+    return disk_of(node) != disk && contains(node);
+  }
 
   // The joint state that leads to these voters. REQUIRES: not joint().
   Membership entering(const Nodes& new_voters) const;
@@ -63,7 +77,7 @@ struct CommittedMembers {
   Membership members;
 };
 
-// "voters 1 2 4, outgoing 1 2 3, learners 5"
+// "voters 1 2 4, outgoing 1 2 3, learners 5"; node 5 with disk 17 is "5/17".
 std::string to_string(const Membership& members);
 
 }  // namespace drumlin::raft

@@ -3,6 +3,14 @@
 #include <algorithm>
 
 namespace drumlin::raft {
+namespace {
+
+bool is_of_leader(MessageType type) {
+  return type == MessageType::kAppend || type == MessageType::kHeartbeat ||
+         type == MessageType::kTimeoutNow;
+}
+
+}  // namespace
 
 Raft::Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage damage)
     : config_(std::move(config)),
@@ -34,6 +42,8 @@ Output Raft::take_output() {
 // said by a node that could forget, in a crash, that it has entered that term or voted in it.
 void Raft::send(Message message) {
   message.from = config_.self;
+  message.from_disk = config_.disk;
+  if (is_of_leader(message.type)) message.to_disk = members().disk_of(message.to);
   if (message.type == MessageType::kAppendReply || message.type == MessageType::kHeartbeatReply) {
     message.mark = damage_.mark;
     message.needs_snapshot = state_lost_;
@@ -145,9 +155,13 @@ bool Raft::check_term(const Message& message) {
   return message.term == term_;
 }
 
+bool Raft::is_for_other_disk(const Message& message) const {
+  return is_of_leader(message.type) && message.to_disk != config_.disk;
+}
+
 void Raft::step(Message message) {
   DRUMLIN_CHECK_EQ(message.to, config_.self);
-  if (message.from == config_.self) return;
+  if (message.from == config_.self || is_for_other_disk(message)) return;
   const MessageType type = message.type;
   const bool vote_request = type == MessageType::kPreVote || type == MessageType::kVote;
   if (vote_request) {
@@ -157,6 +171,7 @@ void Raft::step(Message message) {
   if (!check_term(message)) return;
   const bool answer = type == MessageType::kAppendReply || type == MessageType::kHeartbeatReply;
   if (answer && !progress_.contains(message.from)) return;  // not our follower, or not any more
+  if (answer && members().has_other_disk(message.from, message.from_disk)) return;
   switch (type) {
     case MessageType::kPreVoteReply:
     case MessageType::kVoteReply:

@@ -19,6 +19,9 @@
 // A leader can hand over to a follower (3.10): it takes no proposals until the follower has its whole
 // log and has been elected, or until an election timeout has passed.
 //
+// A replica follows only a leader that addresses its disk, and its answers count only where the log
+// names that disk. So a new disk inherits neither the vote nor the acknowledgements of a lost one.
+//
 // A change of membership (membership.h) takes effect on a replica as soon as it is in its log, and is
 // undone if it is truncated. Every replica answers votes and appends, whatever its own log says about
 // the members: that log may be behind. A leader that is no longer a voter resigns once that is
@@ -64,7 +67,8 @@ struct Output {
   // with snapshot_sent() how that ended.
   struct Snapshot {
     NodeId peer;
-    Term term;  // of our leadership: once that is over the snapshot is not wanted any more
+    Term term;         // of our leadership: once that is over the snapshot is not wanted any more
+    DiskId disk = {};  // of the peer
   };
   struct ReadReady {
     uint64_t id;
@@ -103,6 +107,9 @@ class Raft {
     // members may be among the lost entries. A leader's must name a node before it is promoted.
     // Null: the members never change.
     std::function<Nodes()> witnesses = nullptr;
+    DiskId disk = {};  // of this replica. The founders' are 0
+    // Whether an operator has given this disk up for good. Null: none.
+    std::function<bool(NodeId, DiskId)> is_retired = nullptr;
   };
 
   // From what the disk holds: all of `log` is durable; `commit` is known to be committed (applied).
@@ -123,6 +130,10 @@ class Raft {
   // affect elections after a timeout.
   void set_willing_to_lead(bool willing) { willing_ = willing; }
   void set_cache_bytes(size_t bytes) { log_.set_cache_bytes(bytes); }
+  // For a disk that gets its id after the start. REQUIRES: it has not taken part yet.
+  void set_disk(DiskId disk) { config_.disk = disk; }
+  // Whether a leader has sent it to another disk of this node. step() ignores such a message.
+  bool is_for_other_disk(const Message& message) const;
   void step(Message message);
   // kNotLeader, also during a transfer; kExhausted while max_uncommitted_bytes wait for their
   // commit, including those that former leaders left in the log.
@@ -132,7 +143,7 @@ class Raft {
   // The same without a round of heartbeats, for a read that comes from another replica. `term` is
   // one that `asker` had after the read began. Returns the index if the two nodes are a majority of
   // this term; else use read_index().
-  std::optional<LogIndex> read_index_with(NodeId asker, Term term) const;
+  std::optional<LogIndex> read_index_with(NodeId asker, Term term, DiskId disk = {}) const;
   // Nobody waits for the read any more: it may still come back, but does not wait for a round that cannot
   // begin.
   void forget_read(uint64_t id);
@@ -144,7 +155,7 @@ class Raft {
 
   // Changes of membership, one at a time. kNotLeader; kUnavailable until the previous change and an
   // entry of this term are committed; kFailedPrecondition with the reason.
-  Status add_learner(NodeId node);
+  Status add_learner(NodeId node, DiskId disk = {});
   Status remove_learner(NodeId node);
   // Enters the joint state, which this or a later leader leaves by itself. New voters must be
   // complete learners. Former voters become learners.
@@ -208,6 +219,10 @@ class Raft {
   // The newest in the log, committed or not.
   const Membership& members() const { return members_at(log_.last_index()); }
   const Membership& members_at(LogIndex index) const;  // REQUIRES: index >= log().start()
+  // Whether members() names this node with this disk.
+  bool is_member() const { return !is_mistaken() && members().contains(config_.self); }
+  bool is_voter() const { return !is_mistaken() && members().votes(config_.self); }
+  DiskId disk() const { return config_.disk; }
   const Log& log() const { return log_; }
   const Damage& damage() const { return damage_; }
   bool state_lost() const { return state_lost_; }
@@ -285,6 +300,8 @@ class Raft {
 
   // Changes of membership (reconfiguration.cpp)
   LogIndex members_index() const;
+  // Whether the members have another disk of this node, for which this one must not speak.
+  bool is_mistaken() const { return members().has_other_disk(config_.self, config_.disk); }
   bool alone() const;  // whether this replica is a quorum by itself
   bool may_be_voter() const;
   Status may_change_members() const;

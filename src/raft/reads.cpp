@@ -61,9 +61,9 @@ Status Raft::read_index(uint64_t id) {
 }
 
 // A later leader needs a vote of `asker` or of this node. Neither had given one when the read began.
-std::optional<LogIndex> Raft::read_index_with(NodeId asker, Term term) const {
+std::optional<LogIndex> Raft::read_index_with(NodeId asker, Term term, DiskId disk) const {
   if (role_ != Role::kLeader || state_lost_ || term != term_) return std::nullopt;
-  if (log_.term_at(commit_) != term_) return std::nullopt;
+  if (log_.term_at(commit_) != term_ || members().has_other_disk(asker, disk)) return std::nullopt;
   const auto confirms = [&](NodeId node) { return node == config_.self || node == asker; };
   return members().has_quorum(confirms) ? std::optional(commit_) : std::nullopt;
 }

@@ -16,7 +16,8 @@ LogIndex Raft::members_index() const {
 }
 
 bool Raft::alone() const {
-  return members().has_quorum([this](NodeId node) { return node == config_.self; });
+  return !is_mistaken() &&
+         members().has_quorum([this](NodeId node) { return node == config_.self; });
 }
 
 // A voter whose demotion may not be committed can have the only log that is able to win.
@@ -77,13 +78,14 @@ Status Raft::may_change_members() const {
   return {};
 }
 
-Status Raft::add_learner(NodeId node) {
+Status Raft::add_learner(NodeId node, DiskId disk) {
   DRUMLIN_CHECK(node != NodeId());
   DRUMLIN_TRY(may_change_members());
   Membership next = members();
   if (next.contains(node))
     return {Code::kFailedPrecondition, "node " + node.to_string() + " is a member already"};
   next.learners.insert(node);
+  next.set_disk(node, disk);
   append_membership(next);
   return {};
 }
@@ -93,6 +95,7 @@ Status Raft::remove_learner(NodeId node) {
   Membership next = members();
   if (next.learners.erase(node) == 0)
     return {Code::kFailedPrecondition, "node " + node.to_string() + " is not a learner"};
+  next.disks.erase(node);
   append_membership(next);
   return {};
 }

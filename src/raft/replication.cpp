@@ -218,7 +218,7 @@ void Raft::note_losses(const Message& m, Progress& progress) {
     // No commit waits for a learner, and the snapshot includes the entries that it lacks.
     if (!members().votes(m.from)) progress.become_snapshot();
     progress.sending_state = true;
-    output().snapshots.push_back({m.from, term_});
+    output().snapshots.push_back({m.from, term_, members().disk_of(m.from)});
   }
 }
 
@@ -227,12 +227,13 @@ void Raft::want_snapshot(NodeId to, Progress& progress) {
   probe("raft.snapshot_wanted");
   progress.become_snapshot();
   // Two transfers to one replica would abort each other.
-  if (!progress.sending_state) output().snapshots.push_back({to, term_});
+  if (!progress.sending_state) output().snapshots.push_back({to, term_, members().disk_of(to)});
 }
 
 void Raft::snapshot_sent(const Output::Snapshot& wanted, LogIndex index) {
   const auto it = progress_.find(wanted.peer);
   if (role_ != Role::kLeader || term_ != wanted.term || it == progress_.end()) return;
+  if (members().has_other_disk(wanted.peer, wanted.disk)) return;
   Progress& progress = it->second;
   progress.sending_state = false;
   progress.match = std::max(progress.match, std::min(index, log_.last_index()));

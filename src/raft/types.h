@@ -73,6 +73,8 @@ struct Message {
   LossKind loss = LossKind::kPossible;  // doubtful grants
   std::vector<Entry> entries;
   std::vector<NodeId> witnesses = {};  // grants: as Raft::Config::witnesses
+  DiskId from_disk = {};
+  DiskId to_disk = {};  // of a leader's messages: the disk that its log names
 };
 
 std::string to_string(Role role);

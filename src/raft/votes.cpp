@@ -20,9 +20,11 @@ Nodes Votes::electorate(const Membership& members) const {
 }
 
 Votes::Counts Votes::count(const Nodes& among) const {
-  Counts out{among.size()};
+  Counts out;
+  for (const NodeId node : among)
+    ++(retired_.contains(node) ? out.retired : out.pending);
   for (const auto& [node, vote] : votes_) {
-    if (!among.contains(node)) continue;
+    if (!among.contains(node) || retired_.contains(node)) continue;
     --out.pending;
     if (!vote.granted) continue;
     ++out.granted;
@@ -48,8 +50,10 @@ Tally Votes::ordinary_tally(const Nodes& half) const {
 // An operator who has accepted one loss has relied on the other replicas, so it adds to theirs.
 bool Votes::needs_operator(const Nodes& half) const {
   const Counts counts = count(half);
+  const size_t majority = majority_of(half.size());
+  if (counts.retired > 0 && half.size() - counts.retired < majority) return true;
   return counts.certain_losses > 0 &&
-         counts.certain_losses + counts.accepted_losses >= majority_of(half.size());
+         counts.certain_losses + counts.accepted_losses + counts.retired >= majority;
 }
 
 Tally Votes::tally(const Membership& members) const {
@@ -61,8 +65,9 @@ Tally Votes::tally(const Membership& members) const {
   if (needs_operator(members.voters) || needs_operator(members.outgoing)) return Tally::kLost;
   const Nodes witnesses = electorate(members);
   const Counts counts = count(witnesses);
-  if (counts.granted == witnesses.size()) return Tally::kWonInFull;
-  return counts.granted + counts.pending == witnesses.size() ? Tally::kPending : Tally::kLost;
+  const size_t needed = witnesses.size() - counts.retired;
+  if (counts.granted == needed) return Tally::kWonInFull;
+  return counts.granted + counts.pending == needed ? Tally::kPending : Tally::kLost;
 }
 
 }  // namespace drumlin::raft

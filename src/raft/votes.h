@@ -9,6 +9,9 @@
 // grants: the voters, and all nodes that a grant names because they may have become voters in lost
 // entries. The winner then has the newest log that is left, and all committed entries unless a
 // possible or accepted loss has taken some. Certain losses of a majority need an operator.
+//
+// A voter whose disk is retired cannot answer. A full election passes over it as over an accepted
+// loss, provided that the other voters are a majority.
 #pragma once
 
 #include <map>
@@ -31,6 +34,7 @@ class Votes {
 
   // The first answer of a node stands.
   void record(NodeId node, Vote vote) { votes_.emplace(node, std::move(vote)); }
+  void record_retired(NodeId node) { retired_.insert(node); }
   Tally tally(const Membership& members) const;
   // The nodes whose answers can matter: the voters, and after a doubtful grant all witnesses.
   Nodes electorate(const Membership& members) const;
@@ -39,6 +43,7 @@ class Votes {
  private:
   struct Counts {
     size_t pending = 0;
+    size_t retired = 0;
     size_t granted = 0;
     size_t undoubted = 0;
     size_t certain_losses = 0;
@@ -49,6 +54,7 @@ class Votes {
   bool needs_operator(const Nodes& half) const;
 
   std::map<NodeId, Vote> votes_;
+  Nodes retired_;
 };
 
 }  // namespace drumlin::raft

@@ -16,8 +16,10 @@ namespace drumlin::replica {
 // What this node was last told about a shard. It may be outdated: only the shard's log says who its
 // members are.
 struct ShardPlacement {
+  static constexpr DiskId kAwaitedDisk{UINT64_MAX};  // in `target`: the node has no disk now
+
   raft::Nodes holders;  // the nodes that have a replica, or are to get one
-  // What the leader changes the members to. Nothing: the cluster has never changed.
+  // What the leader changes the members to. Nothing: the cluster has no registry yet.
   std::optional<raft::Membership> target;
   NodeId preferred_leader;  // 0: none
   size_t copies = 0;        // the operator's number: a shard that has as many voters keeps them
@@ -52,6 +54,8 @@ class ClusterView {
   virtual std::optional<uint32_t> level_of(NodeId /*node*/) const { return std::nullopt; }
   // As raft::Raft::Config::witnesses.
   virtual raft::Nodes witnesses_of(GroupId /*group*/) const { return {}; }
+  // As raft::Raft::Config::is_retired.
+  virtual bool is_retired(NodeId /*node*/, DiskId /*disk*/) const { return false; }
   // The highest boot counter of the node that is known here.
   virtual uint64_t newest_boot(NodeId /*node*/) const { return 0; }
   // Whether the shard has reached its target, so that all its replicas have been filled.

@@ -167,7 +167,8 @@ Result<raft::Proposed> Group::propose_own(shard::Payload command) {
 }
 
 Result<LogIndex> Group::read_barrier(const QueryRequest& request, Instant deadline) {
-  if (const auto index = core_->read_index_with(request.asker, request.term)) return *index;
+  if (const auto index = core_->read_index_with(request.asker, request.term, request.disk))
+    return *index;
   const uint64_t id = waiters_.next_read();
   DRUMLIN_TRY(core_->read_index(id));
   loop_.wake(id_);
@@ -366,7 +367,7 @@ void Group::count_uncommitted() {
 // The snapshot contains the effects of earlier entries, but not the replies for their proposers.
 void Group::snapshot_installed(LogIndex index, Term term) {
   if (stopped_) return;
-  const bool repairs = core_->members().votes(services_.options.self);
+  const bool repairs = core_->is_voter();
   services_.observer.log.write(repairs ? observe::Level::kInfo : observe::Level::kDebug, "raft",
                                "installed a snapshot", {{"shard", id_}, {"index", index}});
   if (services_.watch != nullptr) services_.watch->installed(id_, index, term);

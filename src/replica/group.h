@@ -45,6 +45,7 @@ class Group {
 
   GroupId id() const { return id_; }
   const raft::Raft& core() const { return *core_; }
+  void set_disk(DiskId disk) { core_->set_disk(disk); }
   LogIndex applied() const { return applier_->applied(); }
   Applier& applier() { return *applier_; }
   const LockWaitQueue& lock_waits() const { return lock_waits_; }

@@ -53,18 +53,23 @@ void Mover::tick() {
   const uint32_t level =
       raiser_.may_be_rising() ? shard_.services.options.known_level : shard_.applier.level();
   for (const NodeId node : facts.target.all()) {
+    if (facts.target.disk_of(node) == ShardPlacement::kAwaitedDisk) continue;
     if (shard_.services.cluster.level_of(node) >= level) facts.serve_level.insert(node);
     if (shard_.core.is_complete(node) &&
         (node == shard_.services.options.self || shard_.core.progress().at(node).can_lead))
       facts.ready.insert(node);
   }
-  const auto [step, node] = next_member_change(facts);
+  for (const NodeId node : facts.members.all()) {
+    if (shard_.services.cluster.is_retired(node, facts.members.disk_of(node)))
+      facts.retired.insert(node);
+  }
+  const auto [step, node, voters] = next_member_change(facts);
   using Step = MemberChange::Step;
   if (step == Step::kWait) return;
-  const Status changed = step == Step::kAddLearner ? shard_.core.add_learner(node)
-                         : step == Step::kRemoveLearner
-                             ? shard_.core.remove_learner(node)
-                             : shard_.core.change_voters(facts.target.voters);
+  const Status changed = step == Step::kAddLearner
+                             ? shard_.core.add_learner(node, facts.target.disk_of(node))
+                         : step == Step::kRemoveLearner ? shard_.core.remove_learner(node)
+                                                        : shard_.core.change_voters(voters);
   if (!changed.ok()) return;  // the former change is not committed yet; the next tick tries again
   shard_.services.runtime.probe("replica.members_changed");
   shard_.services.observer.log.debug(

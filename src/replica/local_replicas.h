@@ -23,6 +23,7 @@ class LocalReplicas {
 
   // Whether the node takes part in the cluster yet.
   virtual bool admitted() const = 0;
+  virtual DiskId disk() const { return {}; }
   virtual bool holds(uint32_t shard) const = 0;
   // As far as this node knows; 0: unknown.
   virtual NodeId leader(uint32_t shard) const = 0;

@@ -32,6 +32,8 @@ struct RaftMessage {
   hasWholeTerm @16 :Bool;
   loss @17 :UInt8;             # raft::LossKind
   witnesses @18 :List(UInt64);
+  fromDisk @19 :UInt64;        # DiskId
+  toDisk @20 :UInt64;
 }
 
 # Everything that one turn of a node's reactor has for one peer on one lane: the messages of many
@@ -59,6 +61,7 @@ struct QueryRequest {
   level @9 :UInt32;            # the newest feature level that the sender's release knows
   term @10 :UInt64;            # of the sender's replica of the shard; 0: it has none
   applied @11 :UInt64;         # by that replica, if the sender would rather read there; else 0
+  disk @12 :UInt64;            # the sender's
 }
 
 struct QueryReply {
@@ -91,6 +94,7 @@ struct SnapshotPart {
   hash @8 :UInt64;             # hash of all rows; only in the last part
   again @9 :Bool;              # of the last part: another round follows, so nothing is installed
   continues @10 :UInt64;       # the transfer of the previous round; 0: none
+  toDisk @11 :UInt64;          # the disk that the leader's log names
 }
 
 struct SnapshotReply {

@@ -139,6 +139,13 @@ void ReplicaSet::admit() {
   }
 }
 
+void ReplicaSet::set_disk(DiskId disk) {
+  DRUMLIN_CHECK(!admitted());
+  services_.options.disk = disk;
+  for (auto& [id, group] : groups_)
+    group->set_disk(disk);
+}
+
 void ReplicaSet::set_peers(const Outbox::Peers& peers) {
   outbox_.set_peers(peers);
   clocks_.set_peers(clocks_of(peers));

@@ -108,6 +108,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
 
   // LocalReplicas.
   bool admitted() const override { return requests_.admitted(); }
+  // For a disk that gets its id after the start. REQUIRES: !admitted().
+  void set_disk(DiskId disk);
+  DiskId disk() const override { return services_.options.disk; }
   bool holds(uint32_t shard) const override;
   raft::Nodes holders(uint32_t shard) const override {
     return services_.cluster.placement_of(GroupId(shard)).holders;

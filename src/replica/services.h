@@ -34,6 +34,7 @@ using Voters = std::map<GroupId, std::vector<NodeId>>;
 
 struct Options {
   NodeId self;
+  DiskId disk;  // of this node
   Duration tick = 50ms;
   uint32_t heartbeat_ticks = 2;
   uint32_t election_ticks_min = 8;
@@ -54,7 +55,7 @@ struct Options {
   uint64_t wal_retain_bytes = 128u << 20;
   uint64_t wal_max_bytes = 1u << 30;  // upper limit, for followers that are behind
   size_t log_cache_bytes = 0;         // per group, once the node has peers
-  bool reset_members = false;         // the founders become the members again, at the start
+  bool reset_members = false;         // this node becomes the only member, at the start
   bool alone = true;                  // no other node has what this one's kv holds
   uint64_t reserve_bytes = 0;         // disk space: see Space. 0: by the size of the disk
   // Its end may be lost, but not what the kv has: see wal::SyncPolicy.

@@ -134,8 +134,11 @@ ShardClient::ShardClient(Runtime& runtime, observe::Observer observer, Origin or
       jitter_(runtime.random().stream("router")),
       retries_(observer.metrics.counter("drumlin_router_retries_total",
                                         "Attempts beyond the first of reads and writes")) {
+  // Two runs begin at least a million apart, and all numbers stay exact in JSON.
+  const uint64_t first = 1 + ((origin.run & UINT32_MAX) << 20U);
   for (size_t i = 0; i < replicas_of.size(); ++i)
-    numbers_.push_back(std::make_shared<SequenceTicket::Numbers>());
+    numbers_.push_back(
+        std::make_shared<SequenceTicket::Numbers>(SequenceTicket::Numbers{first, {}}));
 }
 
 std::vector<NodeId> ShardClient::holders_of(uint32_t shard) const {
@@ -376,6 +379,7 @@ Result<replica::QueryReply> ShardClient::query_at(NodeId node, const replica::Qu
   replica::QueryRequest timed = request;
   timed.timeout = deadline - runtime_.clock().now();
   timed.term = local_.term(request.shard);
+  timed.disk = local_.disk();
   return nodes_.call(node, std::move(timed), deadline);
 }
 

@@ -23,6 +23,8 @@ struct Hello {
   joins @15 :Bool;           # the dialer is no member yet; only the versions and `token` are set
   token @16 :UInt64;         # the public half of its token; 0: it has the cluster's secret
   otherClusterIds @17 :Data; # 16 bytes each: the cluster's id under the dialer's secrets
+  standing @18 :UInt8;       # rpc::Standing::Disk
+  registry @19 :UInt64;      # rpc::Standing::registry
 }
 
 struct Refusal {
@@ -49,6 +51,8 @@ struct Welcome {
       foundVotes @11 :UInt64;
       chunkLane @12 :Bool;   # the acceptor takes connections of lane 2
       newProof @13 :Data;    # as `proof`, with the acceptor's new secret, if it has one
+      standing @14 :UInt8;   # as in the Hello, and only if that has one. The proofs cover both
+      registry @15 :UInt64;
     }
   }
 }

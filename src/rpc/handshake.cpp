@@ -60,6 +60,17 @@ std::vector<uint64_t> runs_of(capnp::List<uint64_t>::Reader list) {
   return out;
 }
 
+template <typename Builder>
+void fill_standing(Builder message, const Standing& standing) {
+  message.setStanding(static_cast<uint8_t>(standing.disk));
+  message.setRegistry(standing.registry);
+}
+
+template <typename Message>
+Standing standing_in(Message message) {
+  return {static_cast<Standing::Disk>(message.getStanding()), message.getRegistry()};
+}
+
 // Begins the refusal of a node that was dialed under another id, in all releases.
 constexpr const char* kOtherNode = "this is node ";
 
@@ -103,6 +114,10 @@ struct Transcript {
     w.u64(acceptor.disk.lsn);
     w.u64(acceptor.disk.votes);
     w.u16(version);
+    if (acceptor.standing != Standing()) {
+      w.u8(static_cast<uint8_t>(acceptor.standing.disk));
+      w.u64(acceptor.standing.registry);
+    }
     w.raw(said);
     return std::string(as_view(hmac_sha256(secret, bytes)));
   }
@@ -173,7 +188,10 @@ std::string other_cluster_ids(const Identity& self) {
   return out;
 }
 
-bool is_our_cluster(wire::Hello::Reader hello, const Identity& self) {
+bool is_our_cluster(wire::Hello::Reader hello, const Identity& self, const Standing& own) {
+  // The ids that follow from the settings serve only nodes that do not know the final one yet.
+  if (hello.getRegistry() != 0 && own.registry != 0)
+    return bytes_of(hello.getClusterId()) == as_view(self.cluster_id);
   const auto is_ours = [&](std::string_view theirs) {
     return theirs == as_view(self.cluster_id) ||
            std::ranges::any_of(self.other_cluster_ids,
@@ -210,6 +228,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
     hello.setLsn(disk.lsn);
     hello.setVotes(disk.votes);
     fill_runs(hello.initRuns(static_cast<unsigned>(self.earlier_runs.size())), self.earlier_runs);
+    fill_standing(hello, admission.standing());
     hello.setLane(lane);
     hello.setNonce(as_data(nonce(runtime)));
     DRUMLIN_TRY(send_message(stream, message, &transcript.hello));
@@ -237,6 +256,7 @@ Result<Session> dial_handshake(Runtime& runtime, Stream& stream, const Identity&
         acceptor.earlier_runs = runs_of(ok.getRuns());
         acceptor.found = {ok.getFoundLsn(), ok.getFoundVotes()};
         acceptor.disk = {ok.getLsn(), ok.getVotes()};
+        acceptor.standing = standing_in(ok);
         transcript.version = ok.getVersion();
         transcript.nonce = bytes_of(ok.getNonce());
         if (transcript.version < kProtocolMin || transcript.version > newest_version(self)) {
@@ -310,7 +330,8 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
                      hello.getRun(),
                      runs_of(hello.getRuns()),
                      {hello.getFoundLsn(), hello.getFoundVotes()},
-                     {hello.getLsn(), hello.getVotes()}};
+                     {hello.getLsn(), hello.getVotes()},
+                     standing_in(hello)};
     parsed.lane = hello.getLane();
     parsed.version = std::min(newest_version(self), hello.getVersionMax());
     if (parsed.version < kProtocolMin || parsed.version < hello.getVersionMin()) {
@@ -320,7 +341,7 @@ Result<ParsedHello> judge_hello(const std::string& bytes, const Identity& self,
                                   std::to_string(kProtocolMin) + " to " +
                                   std::to_string(kProtocolMax) + ". Run the same release on both"};
     }
-    if (!is_our_cluster(hello, self)) {
+    if (!is_our_cluster(hello, self, admission.standing())) {
       if (NodeId(hello.getTo()) == self.node) admission.mistaken_by(parsed.dialer.node);
       return {Code::kRefused,
               "this node belongs to another cluster (secret, node ids, shards or name differ). If "
@@ -375,6 +396,8 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
   transcript.nonce = nonce(runtime);
   transcript.acceptor = {self.node,         self.incarnation, self.boot,           self.run,
                          self.earlier_runs, self.found,       admission.position()};
+  // An earlier release would leave it out of its proof.
+  if (hello->dialer.standing != Standing()) transcript.acceptor.standing = admission.standing();
   transcript.version = hello->version;
   {
     capnp::MallocMessageBuilder message;
@@ -389,6 +412,7 @@ Result<Session> accept_handshake(Runtime& runtime, Stream& stream, const Identit
     ok.setLsn(transcript.acceptor.disk.lsn);
     ok.setVotes(transcript.acceptor.disk.votes);
     fill_runs(ok.initRuns(static_cast<unsigned>(self.earlier_runs.size())), self.earlier_runs);
+    fill_standing(ok, transcript.acceptor.standing);
     ok.setNonce(as_data(transcript.nonce));
     ok.setProof(as_data(transcript.mac(self.secret, "acceptor")));
     if (!self.new_secret.empty())

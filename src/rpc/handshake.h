@@ -6,7 +6,7 @@
 //   Proof  ->                                   proof of the secret; your disk is recorded here
 //                                  <- Ready     your disk is recorded here
 //
-// "Who I am" is node, incarnation, boot, run and how far the disk is (rpc/identity.h).
+// "Who I am" is node, incarnation, boot, run, standing and how far the disk is (rpc/identity.h).
 //
 // A proof is HMAC-SHA256(secret, role | Hello | nonce of the acceptor | its identity), so neither
 // side can be replayed or reflected. Each direction then has its own frame key. A refusal may

@@ -28,7 +28,7 @@ struct DiskPosition {
 using Encrypt = std::function<std::unique_ptr<Stream>(
     Runtime& reactor, std::unique_ptr<Stream> below, std::string key, bool accepting)>;
 
-// Our identity. It changes only while the cluster has no other node.
+// Our identity. Only the first registry changes it.
 struct Identity {
   ClusterId cluster_id{};
   NodeId node;
@@ -48,6 +48,14 @@ struct Identity {
   std::vector<ClusterId> other_cluster_ids = {};
 };
 
+// What a node says of its place in the cluster. Releases up to 0.2.0 say nothing.
+struct Standing {
+  enum class Disk : uint8_t { kUnknown, kFresh, kMember };  // a fresh one has never taken part
+  Disk disk = Disk::kUnknown;
+  uint64_t registry = 0;  // the version of its copy; 0: that names no disks
+  bool operator==(const Standing&) const = default;
+};
+
 // A peer as its handshake presents it.
 struct PeerIdentity {
   NodeId node;
@@ -57,6 +65,7 @@ struct PeerIdentity {
   std::vector<uint64_t> earlier_runs;
   DiskPosition found;  // when the boot began: no earlier boot was ever further. Wal::found()
   DiskPosition disk;   // at the time of the handshake
+  Standing standing = {};
   bool operator==(const PeerIdentity&) const = default;
 };
 
@@ -73,6 +82,7 @@ class PeerAdmission {
   virtual ~PeerAdmission() = default;
   // The present position of our own disk. Does not yield.
   virtual DiskPosition position() const = 0;
+  virtual Standing standing() const { return {}; }  // our own; does not yield
   // Non-OK (kRefused) if the cluster has no such node. Does not yield.
   virtual Status check_member(NodeId node) const = 0;
   // kRefused if we know the peer with another disk, or a later boot of this one. If it returns OK,

@@ -114,6 +114,7 @@ class Server::Arrival final : public PeerAdmission {
     return server_.admission_.admit(peer);
   }
   DiskPosition position() const override { return server_.admission_.position(); }
+  Standing standing() const override { return server_.admission_.standing(); }
   bool current(const PeerIdentity& peer) const override { return server_.admission_.current(peer); }
   void advanced(NodeId peer, const DiskPosition& disk) override {
     server_.admission_.advanced(peer, disk);

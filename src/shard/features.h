@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 24> kFeatures = {
+inline constexpr std::array<std::string_view, 25> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -45,6 +45,7 @@ inline constexpr std::array<std::string_view, 24> kFeatures = {
     "a second site",
     "remotes, bucket replication and tiers",
     "several nodes on a host",
+    "members that are disks",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -85,6 +86,7 @@ inline constexpr uint32_t kAppends = 20;
 inline constexpr uint32_t kSites = 21;
 inline constexpr uint32_t kRemotes = 22;
 inline constexpr uint32_t kHosts = 23;
+inline constexpr uint32_t kNamedDisks = 24;  // in the registry, and in changes of members
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

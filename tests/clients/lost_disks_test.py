@@ -59,5 +59,11 @@ class LostDisks(WithLostDisks):
         self.bring_back_the_old_machines()
 
 
+class BeforeNamedDisks(LostDisks):
+    """Up to this level a new disk stands in for the lost one."""
+
+    settings = LostDisks.settings | {"cluster.features": "23"}
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

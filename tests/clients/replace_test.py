@@ -151,6 +151,8 @@ class OneOfTwo(Disks):
 
 
 class OneAfterTheOther(Disks):
+    SETTINGS = {"cluster.features": "23"}  # later, the two remaining voters go on by themselves
+
     def test_an_empty_disk_is_no_copy(self) -> None:
         bucket = self.bucket()
         keys = [f"key-{number}" for number in range(20)]

@@ -27,7 +27,7 @@ size_t searches(const std::string& join, bool reaches_2, bool reaches_3) {
   const rpc::Identity identity;
   Cancellation stop;
   LocalRegistry registry(world, config, {[](const Enrollment&) {}, [] {}});
-  const PeerDisks disks(world, world.observer(), config,
+  const PeerDisks disks(world, world.observer(), config, registry.get(),
                         storage.services(world, world.observer()).superblock, {});
   AddressBook book({{world, world.observer(), config, config, identity, nodes, stop},
                     registry,

@@ -1,4 +1,4 @@
-#include "membership/disks/known_disks.h"
+#include "membership/older_levels/known_disks.h"
 
 #include <gtest/gtest.h>
 

@@ -28,10 +28,10 @@ struct Boot {
       }
       DRUMLIN_CHECK_OK(node::enter_disk(machine, machine.observer(), config, found, superblock));
       peer_disks = std::make_unique<PeerDisks>(
-          machine, machine.observer(), config, *superblock,
-          PeerDisks::Events{
-              [this] { ++admitted; }, [this](const Status& why) { refused.push_back(why); },
-              [this] { return disk; }, recorded, [this](NodeId node) { return node == joining; }});
+          machine, machine.observer(), config, registry, *superblock,
+          PeerDisks::Events{[this] { ++admitted; },
+                            [this](const Status& why) { refused.push_back(why); },
+                            [this] { return disk; }, recorded});
       body(*peer_disks);
       ended = true;
     });
@@ -43,7 +43,7 @@ struct Boot {
   std::unique_ptr<PeerDisks> peer_disks;
   rpc::DiskPosition disk;
   std::function<void()> recorded;
-  NodeId joining;
+  placement::Registry registry;
   int admitted = 0;
   std::vector<Status> refused;
   bool ended = false;
@@ -103,7 +103,7 @@ TEST(PeerDisks, OnlyConfiguredNodesAreMembersUntilNodesCanJoin) {
 
 TEST(PeerDisks, ANewDiskDoesNotWaitForAnUnfinishedJoin) {
   Boot boot(cluster(3));
-  boot.joining = NodeId(3);
+  boot.registry.nodes[NodeId(3)].state = placement::NodeRecord::State::kJoining;
   boot.run([](PeerDisks& m) {
     EXPECT_EQ(m.waits_for(), "node 2");
     m.recorded_by(NodeId(2));

@@ -26,6 +26,7 @@ Fleet::Fleet(World& world, const Plan& plan, Cluster& cluster)
     place.current->expected = place.current->served = true;
     start(node);
   }
+  cluster.expect_restarts();
 }
 
 NodeNumbers Fleet::numbers() const {
@@ -76,6 +77,7 @@ void Fleet::configure(uint32_t node) {
   node::Config& config = cluster_.edit_config(node);
   if (catch_up_bytes_per_s_ != 0)
     config.limits.catch_up_bytes_per_s = config.limits.snapshot_bytes_per_s = catch_up_bytes_per_s_;
+  if (upgrades_ && inserted(node) == current(node)) config.feature_level = shard::kNewestLevel;
   if (!config.joins) return;
   // Cluster may have chosen an old machine. Without a contact the node calls itself, and fails.
   const std::vector<uint32_t> choice = contacts();
@@ -113,6 +115,14 @@ void Fleet::kill(uint32_t node) {
 void Fleet::cut_power(uint32_t node) {
   cluster_.machine(node).power_off();
   kill(node);
+}
+
+void Fleet::finish_upgrade() {
+  for (const uint32_t node : numbers()) {
+    if (!upgrades_ || cluster_.config(node).feature_level == shard::kNewestLevel) continue;
+    stop(node);
+    restore(node);
+  }
 }
 
 void Fleet::restore(uint32_t node) {
@@ -182,6 +192,7 @@ void Fleet::insert(uint32_t node, const DiskPtr& disk) {
     cluster_.raft().swapped(NodeId(node));
   }
   place.inserted = place.observed = disk;
+  cluster_.raft().set_lost(NodeId(node), disk != place.current);
   cluster_.machine(node).disk().replace(disk->image);
   cluster_.edit_config(node) = disk->config;
   update_excuse(node);
@@ -208,6 +219,7 @@ void Fleet::lose(uint32_t node) {
   world_.counters().both("lose_node");
   take_out(node);
   cluster_.raft().damaged(NodeId(node));
+  cluster_.raft().set_lost(NodeId(node), true);
   const DiskPtr disk = std::exchange(place.current, nullptr);
   if (disk->served) place.former.push_back(disk);
 }
@@ -273,6 +285,7 @@ void Fleet::give_up(uint32_t node) {
     disk->given_up = true;
   place.expects_disk = false;
   cluster_.raft().damaged(NodeId(node));
+  cluster_.raft().set_lost(NodeId(node), true);
   update_excuse(node);
 }
 

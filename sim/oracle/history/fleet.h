@@ -65,6 +65,8 @@ class Fleet {
   void cut_off(const NodeNumbers& nodes);
   void slow_down(uint32_t node, uint32_t kib_per_s);
   void throttle(uint32_t kib_per_s) { catch_up_bytes_per_s_ = uint64_t{kib_per_s} << 10; }
+  void begin_upgrade() { upgrades_ = true; }
+  void finish_upgrade();
   void heal();
   void lose(uint32_t node);
   void start_empty(uint32_t node);
@@ -111,6 +113,7 @@ class Fleet {
   std::map<uint32_t, uint64_t> bandwidths_;  // of slow nodes, in bytes per second
   uint64_t catch_up_bytes_per_s_ = 0;        // 0: as the plan says
   uint32_t sides_ = 0;
+  bool upgrades_ = false;
 };
 
 }  // namespace drumlin::sim

@@ -49,6 +49,8 @@ class HistoryRun {
         return fleet_.heal();
       case Kind::kThrottle:
         return fleet_.throttle(step.amounts[0]);
+      case Kind::kUpgrade:
+        return fleet_.begin_upgrade();
       case Kind::kReplicas:
         return operator_.set_replicas(step.amounts[0]);
       case Kind::kReplace:
@@ -98,6 +100,7 @@ class HistoryRun {
     fleet_.heal();
     for (const uint32_t node : fleet_.numbers())
       cluster_.machine(node).crash_at_io(0, false);
+    fleet_.finish_upgrade();
     operator_.repair();
     clients_.read_all_keys();
   }

@@ -17,7 +17,7 @@ struct StepSyntax {
   uint32_t max_amount = 1'000'000;
 };
 
-constexpr std::array<StepSyntax, 22> kStepSyntax = {{
+constexpr std::array<StepSyntax, 23> kStepSyntax = {{
     {"wait", HistoryStep::Kind::kWait, false, 1},
     {"write", HistoryStep::Kind::kWrite, false, 2, 1000},
     {"await", HistoryStep::Kind::kAwait},
@@ -31,6 +31,7 @@ constexpr std::array<StepSyntax, 22> kStepSyntax = {{
     {"slow", HistoryStep::Kind::kSlow, true, 1},
     {"heal", HistoryStep::Kind::kHeal, false},
     {"throttle", HistoryStep::Kind::kThrottle, false, 1},
+    {"upgrade", HistoryStep::Kind::kUpgrade, false},
     {"lose", HistoryStep::Kind::kLose},
     {"empty", HistoryStep::Kind::kEmpty},
     {"return", HistoryStep::Kind::kReturn},

@@ -17,6 +17,8 @@
 //   slow NODE KIB       other nodes can send it only so much in a second
 //   heal                ends `cut` and `slow`
 //   throttle KIB        from its next start, each node sends replicas that lag so much in a second
+//   upgrade             with `older_levels`: from its next start, each node that is not given up
+//                       serves the newest feature level. `settle` restarts the rest
 //
 //   lose NODES          each loses power, and is put away with its disk. The last member is spared
 //   empty NODES         each starts on an empty disk, after `lose` if it has a disk
@@ -55,6 +57,7 @@ struct HistoryStep {
     kSlow,
     kHeal,
     kThrottle,
+    kUpgrade,
     kLose,
     kEmpty,
     kReturn,

@@ -107,7 +107,8 @@ class RefusalsDrill {
 
   void try_settings_of_joins() {
     const std::string ring = "name " + base64_encode(as_view(sha256("key")));
-    refuse_join([](Config& c) { c.feature_level = shard::kNewestLevel - 1; }, "feature level");
+    refuse_join([this](Config& c) { c.feature_level = in_effect_.feature_level - 1; },
+                "feature level");
     refuse_join([](Config& c) { c.kv_engine = "memory"; }, "cannot be filled");
     refuse_join([&](Config& c) { c.key_file = file_with(ring); }, "encryption.key_file differs");
     refuse_join([](Config& c) { c.secret_key += "!"; }, "auth.secret_key differs");
@@ -132,6 +133,8 @@ class RefusalsDrill {
         cause);
   }
 
+  bool has_changed() const { return in_effect_.enrolled && !client_.cluster.registry().is_fixed(); }
+
   void try_credentials() {
     refuse_token("mistyped", "48 hexadecimal digits");
     for (const uint32_t node : client_.nodes) {
@@ -142,8 +145,8 @@ class RefusalsDrill {
                                                                      : "was used or has expired");
     }
     // Only one of these, because the first takes half a minute, and the others a second. A token
-    // would create the registry.
-    const uint64_t roll = client_.rng.below(in_effect_.enrolled ? 16 : 11);
+    // would let replicas move.
+    const uint64_t roll = client_.rng.below(has_changed() ? 16 : 11);
     if (roll == 0) {
       refuse_join([&](Config& c) { c.join = client_.cluster.s3(member_).to_string(); },
                   "peer port");
@@ -177,7 +180,7 @@ class RefusalsDrill {
                  "auth.first_access_key");
     if (member_ > client_.plan.founders()) return;
     refuse_start([](Config& c) { ++c.shards; }, "cluster.shards");
-    if (in_effect_.enrolled) return;
+    if (has_changed()) return;
     refuse_start([](Config& c) { c.cluster_secret = c.new_cluster_secret = "of another cluster"; },
                  "belongs to another cluster");
     refuse_join([](Config& /*c*/) {}, "only an empty one can join");

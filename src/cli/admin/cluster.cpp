@@ -67,6 +67,10 @@ void print_nodes(const json::value& cluster) {
   if (optional_count(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
     fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
   }
+  if (optional_flag(cluster, "fixed") &&
+      cluster.at("nodes").as_array().size() > count_in(cluster, "copies"))
+    fmt::print(
+        "The replicas of a dead node are not rebuilt until you run `drumlin admin balance`.\n");
   fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
              count_in(cluster, "copies"), count_in(cluster, "replicas"),
              cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),

@@ -75,6 +75,7 @@ class ClusterPage {
         {"moving", std::move(moving)},  {"planned", std::move(planned)},
         {"moves_left", left.moves},     {"bytes_left", left.bytes},
         {"seconds_left", left.seconds}, {"warnings", warnings()}};
+    out["fixed"] = registry_.version == 0 || registry_.is_fixed();
     out["catalogue_copies"] = registry_.copies_of(0);
     if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
     return with_cost(std::move(out), cost);

@@ -12,10 +12,10 @@ namespace {
 constexpr size_t kMaxLogBytesRead = 16U << 20U;
 constexpr Duration kShardLogTimeout = 2s;
 
-std::string_view role_name(const raft::Raft& core, NodeId self) {
+std::string_view role_name(const raft::Raft& core) {
   if (core.role() == raft::Role::kLeader) return "leader";
   if (core.role() != raft::Role::kFollower) return "candidate";
-  return core.members().votes(self) ? "follower" : "learner";
+  return core.is_voter() ? "follower" : "learner";
 }
 
 std::string_view entry_kind(const raft::Entry& entry) {
@@ -70,7 +70,7 @@ Result<std::string> answer_shard_log(const ShardLogs::Parts& parts, const ReadSh
   boost::json::array entries = newest_entries(*group, request.limit);
   const raft::Raft& core = group->core();
   return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},
-                                                    {"role", role_name(core, parts.config.id)},
+                                                    {"role", role_name(core)},
                                                     {"term", core.term().value()},
                                                     {"last", core.last_index().value()},
                                                     {"commit", core.commit().value()},

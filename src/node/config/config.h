@@ -71,9 +71,9 @@ struct Config {
   std::string kv_path;      // directory of the engine's files on this machine (rocksdb)
   // Bodies stay in the log only while their entries are this percentage of it: wal::Wal::lend().
   uint32_t write_once_percent = 87;
-  // Five or more founders create their registry by themselves, to give shard 0 five voters. False
-  // for simulated plans whose faults were chosen for the founders' table.
-  bool enrolls_itself = true;
+  // Whether the replicas of a new cluster move by themselves. False for simulated plans whose
+  // faults were chosen for the founders' table.
+  bool moves_replicas = true;
   // With `join`: this node asks for an id, which is node.id if that is not 0.
   bool joins = false;
 

@@ -103,6 +103,9 @@ SETTING("cluster.token", std::string, join_token, {},
     "Token for `cluster.join`, from `drumlin admin token`. Not needed with `cluster.secret`. The "
     "flag is `--token`.",
     {}, kSecret)
+SETTING("cluster.may_found", bool, may_found, true,
+    "Whether an empty data directory may start a new cluster. Set it to `false` after the first "
+    "start, so that a [lost disk](TROUBLESHOOTING.md#a-lost-disk) is never taken for one.")
 SETTING("cluster.tls", bool, peer_tls, true,
     "Whether to [encrypt](CONFIGURING.md#ports-and-secrets) the connections to other nodes that "
     "can. Needs the cluster's secret, and no certificate.")

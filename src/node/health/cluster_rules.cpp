@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "node/health/rules.h"
+#include "placement/disks.h"
 #include "placement/slots.h"
 #include "replica/cluster_time.h"
 
@@ -97,12 +98,16 @@ void node_unreachable(const Facts& facts, Findings& out) {
       continue;
     }
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
+    const char* const remedy =
+        placement::awaits_disk(*facts.registry, node)
+            ? "start it with an empty data directory, as its disk is retired. If it will not "
+              "return, or if shards stay down: "
+            : "start it, or open its peer port. Only if its disk is lost for good: ";
     out.push_back({fmt::format("{}{}{}", unreachable_text(node),
                                dead ? ", and has been silent so long that it is emptied" : "",
                                absent_host_text(facts, node)),
                    "none while its shards have a majority, but its copies do not count",
-                   "start it, or open its peer port. Only if its disk is lost for good: " +
-                       next_for_lost_node(facts, node)});
+                   remedy + next_for_lost_node(facts, node)});
   }
 }
 

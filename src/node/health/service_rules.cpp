@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/health/rules.h"
+#include "placement/disks.h"
 #include "raft/quorum.h"
 
 namespace drumlin::node::health {
@@ -21,7 +22,8 @@ void starting(const Facts& facts, Findings& out) {
   }
   const auto own = facts.registry->nodes.find(facts.self);
   if (own != facts.registry->nodes.end() &&
-      own->second.state == placement::NodeRecord::State::kJoining) {
+      (own->second.state == placement::NodeRecord::State::kJoining ||
+       facts.registry->names_disks)) {
     out.push_back({fmt::format("joining: the leader of shard 0 has not reached this node at {} yet",
                                facts.peer_address),
                    effect,
@@ -97,6 +99,18 @@ size_t voters_short(const Facts& facts, uint32_t shard) {
   return std::max(short_in(members.voters), short_in(members.outgoing));
 }
 
+// The voters whose disks are retired, if the others are no majority.
+placement::Nodes missed_disks(const Facts& facts, uint32_t shard) {
+  const raft::Membership members = members_of(facts, shard);
+  placement::Nodes out;
+  const auto remains = [&](NodeId node) {
+    if (!placement::is_retired(*facts.registry, node, members.disk_of(node))) return true;
+    out.insert(node);
+    return false;
+  };
+  return !facts.replicas.contains(shard) || members.has_quorum(remains) ? placement::Nodes() : out;
+}
+
 // A node that has no replica of a shard judges it by its connections.
 bool is_shard_down(const Facts& facts, uint32_t shard) {
   if (!facts.disk_admitted) return false;  // the first start is a condition of its own
@@ -117,6 +131,7 @@ class Outage {
     // One more node is enough only if all shards miss the same nodes.
     one_is_enough_ = one_is_enough_ && lacking <= 1 && (shards_ == 1 || absent == needed_);
     needed_.insert(absent.begin(), absent.end());
+    retired_.merge(missed_disks(facts_, shard));
     all_lack_majority_ = all_lack_majority_ && lacking > 0;
     const auto own = facts_.replicas.find(shard);
     if (own == facts_.replicas.end() || own->second.loss.empty()) return;
@@ -133,6 +148,7 @@ class Outage {
                          one_is_enough_ && needed_.size() > 1 ? "one of " : "",
                          nodes_text(needed_));
     }
+    if (!retired_.empty()) return "the former disks of " + nodes_text(retired_) + " were needed";
     if (with_loss_) return "replicas have lost entries";
     return shards_ == 1 ? "it elects a leader" : "they elect leaders";
   }
@@ -146,6 +162,10 @@ class Outage {
           "admin replace {2}`. If that would lose data, it says which, and then takes `drumlin "
           "admin replace {2} --accept-loss`",
           nodes_text(needed_), nodes_text(facts_.away), nodes_arguments(facts_.away));
+    }
+    if (!retired_.empty()) {
+      return fmt::format("`drumlin admin replace {}` was interrupted: repeat it",
+                         nodes_arguments(retired_));
     }
     if (!with_loss_) {
       return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "
@@ -163,6 +183,7 @@ class Outage {
   const Facts& facts_;
   size_t shards_ = 0;
   placement::Nodes needed_;
+  placement::Nodes retired_;
   bool one_is_enough_ = true;
   bool all_lack_majority_ = true;
   std::optional<uint32_t> with_loss_;

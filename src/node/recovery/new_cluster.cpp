@@ -8,7 +8,7 @@
 #include "kv/rocksdb/damaged_store.h"
 #include "membership/enrollment.h"
 #include "node/identity.h"
-#include "node/recovery/replacement.h"
+#include "placement/disks.h"
 #include "salvage/quarantine.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
@@ -37,37 +37,68 @@ Status check_holds_all(size_t held, size_t shards) {
       held, shards));
 }
 
-// The ids of a cluster that has changed are never reused, so further nodes must join.
+Status check_holds_next(const Config& given) {
+  const placement::ShardTable next = membership::planned_table(given);
+  if (shards_of(next, given.id) == next.shards()) return {};
+  return refused(
+      "in the cluster that cluster.nodes describes this node would not hold every shard, and "
+      "no other node has them: name at most three nodes");
+}
+
+// Unless the registry names disks, a new one would pass for the lost one. Further nodes must join
+// then.
 Status check_enrolled(const Config& given, const Config& config) {
-  if (given.members.size() > 1) {
+  DRUMLIN_ASSIGN(const membership::Enrollment stored,
+                 membership::Enrollment::decode(config.enrolled->enrollment));
+  if (given.members.size() > 1 && !stored.registry.names_disks) {
     return refused(
         "this cluster has changed since its first start, so the survivor starts alone: remove "
         "cluster.nodes, run this again, and add the other nodes with --join");
   }
-  DRUMLIN_ASSIGN(const membership::Enrollment stored,
-                 membership::Enrollment::decode(config.enrolled->enrollment));
   const auto held = std::ranges::count_if(stored.registry.shards, [&](const auto& shard) {
     return (shard.moving ? shard.voters : shard.holders).contains(config.id);
   });
-  return check_holds_all(static_cast<size_t>(held), config.shards);
+  DRUMLIN_TRY(check_holds_all(static_cast<size_t>(held), config.shards));
+  return given.members.size() > 1 ? check_holds_next(given) : Status();
 }
 
-// The survivor becomes the only founder. Its next start makes that the members of every shard.
-void enroll_alone(wal::Superblock& block) {
+// The survivor's next start makes it the only member of every shard. The other nodes of
+// cluster.nodes await new disks.
+void enroll_survivor(const Config& given, std::string_view random_id, wal::Superblock& block) {
   membership::Enrollment enrollment = membership::Enrollment::decode(block.enrollment).value();
   const placement::Registry old = enrollment.registry;
-  const placement::ShardTable table = placement::plan({block.node}, old.shards.size(), 1);
-  placement::NodeRecord self = old.nodes.at(block.node);
-  self.state = placement::NodeRecord::State::kActive;
-  enrollment.registry = placement::Registry::of_founders({{block.node, self}}, table);
+  std::map<NodeId, placement::NodeRecord> nodes{{block.node, old.nodes.at(block.node)}};
+  nodes.at(block.node).state = placement::NodeRecord::State::kActive;
+  placement::ShardTable table = placement::plan({block.node}, old.shards.size(), 1);
+  if (given.members.size() > 1) table = membership::planned_table(given);
+  for (const Member& member : given.members) {
+    if (given.members.size() == 1 || member.id == block.node) continue;
+    nodes[member.id].address = membership::address_of(member);
+    if (old.nodes.contains(member.id))
+      nodes[member.id].boot_range = old.nodes.at(member.id).boot_range;
+  }
+  enrollment.registry = placement::Registry::of_founders(nodes, table);
+  enrollment.registry.names_disks = old.names_disks;
+  for (const auto& [id, record] : nodes) {
+    if (id != block.node) placement::retire_disk(enrollment.registry, id, /*forked=*/true);
+  }
+  for (placement::ShardRecord& shard : enrollment.registry.shards)
+    shard.voters = {block.node};
+  if (old.names_disks) enrollment.registry.balance = old.balance;
   enrollment.registry.version = old.version + placement::Registry::kVersionLeap;
   enrollment.registry.cluster_id = old.cluster_id;
-  enrollment.registry.last_id = old.last_id;
+  // A founder that starts alone is another cluster, so it leaves the others' directories usable.
+  if (nodes.size() == 1 && old.nodes.size() > 1 && !enrollment.settings_id.empty())
+    std::ranges::copy(random_id, enrollment.registry.cluster_id.begin());
+  block.cluster_id = enrollment.registry.cluster_id;
+  enrollment.registry.last_id = std::max(old.last_id, enrollment.registry.last_id);
   enrollment.registry.factor = old.factor;
   // Whole fragments (see ShardCoder::goal()) follow the replicas, so the survivor has them.
   if (old.coding.changes != 0)
     enrollment.registry.coding = {old.coding.changes + 1, {}, old.coding.hurried};
   enrollment.resets_members = true;
+  enrollment.settings_id.clear();
+  block.others_lack = block.others_lack || nodes.size() > 1;
   block.enrollment = enrollment.encode();
   block.shard_table = table.encode();
   block.peers.clear();
@@ -110,12 +141,7 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
                                old.shards(), config.shards));
   }
   DRUMLIN_TRY(check_holds_all(shards_of(old, config.id), old.shards()));
-  const placement::ShardTable next = membership::planned_table(config);
-  if (shards_of(next, config.id) < next.shards()) {
-    return refused(
-        "in the cluster that cluster.nodes describes this node would not hold every shard, and "
-        "no other node has them: name at most three nodes");
-  }
+  DRUMLIN_TRY(check_holds_next(config));
   return std::move(*block);
 }
 
@@ -184,11 +210,14 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
 Status found_new_cluster(Runtime& runtime, observe::Observer observer, const Config& config) {
   DRUMLIN_TRY(read_survivor(runtime, config).status());
   DRUMLIN_ASSIGN(const auto store, wal::SuperblockStore::open(runtime, observer));
-  if (!store->get().enrollment.empty()) return store->change(enroll_alone);
+  if (!store->get().enrollment.empty()) {
+    const std::string id = runtime.secure_bytes(sizeof(rpc::ClusterId));
+    return store->change([&](wal::Superblock& block) { enroll_survivor(config, id, block); });
+  }
   return store->change([&](wal::Superblock& block) {
     for (const auto& [node, seen] : block.peers)
       block.retired[node].push_back({seen.incarnation, seen.boot});
-    // Joining nodes must learn that the shards have data: see Replacement::lost_disk_bounds().
+    // Joining nodes must learn that the shards have data: see OlderReplacement::lost_disk_bounds().
     for (const Member& member : config.members) {
       if (member.id != config.id && !block.retired.contains(member.id))
         block.retired[member.id].push_back({});

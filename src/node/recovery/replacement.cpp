@@ -1,198 +1,159 @@
 #include "node/recovery/replacement.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 #include "base/search.h"
-#include "raft/quorum.h"
+#include "placement/disks.h"
+#include "placement/restart_rules.h"
 
 namespace drumlin::node {
 namespace {
 
-constexpr Duration kReplacementTimeout = 5s;
-constexpr Duration kReplacementRetryDelay = 200ms;
+using placement::Registry;
 
-std::vector<uint64_t> values_of(const std::vector<NodeId>& nodes) {
-  std::vector<uint64_t> out;
-  for (const NodeId node : nodes)
-    out.push_back(node.value());
+constexpr Duration kRetirementTimeout = 10s;
+
+// Safety does not depend on this. It keeps an operator from giving up the wrong disk.
+Status check_silent(const Registry& registry, const DiskSurvey& survey) {
+  for (const NodeId node : survey.named) {
+    const placement::NodeRecord& record = registry.nodes.at(node);
+    for (const auto& [witness, view] : survey.views) {
+      const DiskView::Disk& disk = view.disks.at(node);
+      if (disk.heard && disk.known == record.incarnation)
+        return refuse_running_disk(node, witness, record.boot_range != 0);
+    }
+  }
+  return survey.check_listened();
+}
+
+// The named nodes that run on a disk which has replaced another.
+std::vector<NodeId> already_replaced(const Registry& registry, const DiskSurvey& survey) {
+  std::vector<NodeId> out = survey.named;
+  std::erase_if(out, [&](NodeId node) {
+    const placement::NodeRecord& record = registry.nodes.at(node);
+    return record.boot_range == 0 || std::ranges::none_of(survey.views, [&](const auto& each) {
+             const DiskView::Disk& disk = each.second.disks.at(node);
+             return disk.heard && disk.known == record.incarnation;
+           });
+  });
   return out;
 }
 
-bool keeps_a_replica(const placement::ShardTable& table, const std::vector<NodeId>& lost) {
-  return std::ranges::all_of(table.replicas, [&](const auto& voters) {
-    return std::ranges::any_of(voters, [&](NodeId voter) { return !contains(lost, voter); });
-  });
+// Whether shard 0 cannot record the retirement, so that it must be imposed.
+bool is_catalogue_stuck(const Registry& registry, const DiskSurvey& survey,
+                        const ShardRecovery::Plan& plan) {
+  constexpr uint32_t kShard = shard::kCatalogueShard;
+  if (plan.restarts_catalogue()) return true;
+  placement::Nodes unsound = plan.remaining;
+  for (const NodeId node : survey.whole_copies(kShard))
+    unsound.erase(node);
+  return !survey.is_led(kShard) &&
+         placement::waits_for_retirement(registry.shards[kShard], plan.lost, unsound);
 }
 
-// Each founder has met the first disks of all others. Nodes that joined under an earlier release
-// may know none of them, and accept any. Without another founder a disk therefore has no proof that
-// it is the first of its node.
-bool is_proven_first_disk(const placement::Registry& registry, NodeId self) {
-  return std::ranges::any_of(registry.nodes, [self](const auto& each) {
-    return each.first != self && each.second.incarnation == 0 &&
-           each.second.state != placement::NodeRecord::State::kJoining;
-  });
+// The shards that keep a majority of logs, but whose last intact state may be on a lost disk.
+size_t count_stateless(const Registry& registry, const DiskSurvey& survey,
+                       const ShardRecovery::Plan& plan) {
+  size_t out = 0;
+  for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
+    const placement::Nodes& holders = registry.shards[shard].holders;
+    const auto holds = [&](NodeId node) { return holders.contains(node); };
+    const bool is_restarted =
+        std::ranges::count(plan.restarts, shard, &placement::ShardRestart::shard) > 0;
+    if (plan.sources[shard] == NodeId() && !is_restarted &&
+        std::ranges::any_of(survey.named, holds))
+      ++out;
+  }
+  return out;
 }
 
 }  // namespace
 
 Replacement::Replacement(const Parts& parts) : parts_(parts) {
-  rpc::Nodes& nodes = parts.nodes;
-  nodes.serve<ViewDisks>([this](const ViewDisks& request) { return view(request.nodes); });
-  nodes.serve<RetireDisks>([this](const RetireDisks& request) -> Status {
-    if (request.node == parts_.nodes.self()) return {Code::kInvalidArgument, "that is this node"};
-    return parts_.peer_disks.retire(request.node, request.incarnations);
-  });
-  nodes.serve<GetLostDiskBounds>(
-      [this](NodeId from, const GetLostDiskBounds&) { return bounds_of(from); });
-  nodes.serve<CountCopies>([this](const CountCopies&) { return led(); });
+  parts.nodes.serve<CountCopies>([this](const CountCopies&) { return led(); });
 }
 
-Replacement::View Replacement::view(const std::vector<NodeId>& nodes) const {
-  View out;
-  out.has_listened = parts_.peer_disks.has_listened();
+Status Replacement::check_named(const std::vector<NodeId>& nodes) const {
+  if (nodes.empty()) return {Code::kInvalidArgument, "no node was named"};
   for (const NodeId node : nodes) {
-    View::Disk& disk = out.disks[node];
-    const auto seen = parts_.peer_disks.seen().find(node);
-    if (seen != parts_.peer_disks.seen().end()) {
-      disk.known = seen->second.incarnation;
-      disk.heard = parts_.peer_disks.hears(node, disk.known);
+    if (node == parts_.config.id) {
+      return {Code::kInvalidArgument,
+              fmt::format("this is node {} itself, and it has a disk: ask another node",
+                          parts_.config.id.value())};
     }
-    for (const wal::Retired& retired : parts_.peer_disks.retired(node))
-      disk.retired.push_back(retired.incarnation);
+    if (!parts_.registry.get().nodes.contains(node))
+      return {Code::kInvalidArgument, "this cluster has no node " + node.to_string()};
   }
-  for (const replica::ShardStatus& shard : parts_.replicas.status()) {
-    // A fresh disk has lost nothing, but has no data either.
-    if (parts_.peer_disks.admitted() && shard.sound) out.whole.insert(shard.shard);
-    if (shard.role == raft::Role::kLeader) out.led.insert(shard.shard);
-  }
-  return out;
-}
-
-Instant Replacement::deadline() const {
-  return after(parts_.runtime.clock(), kReplacementTimeout);
-}
-
-Result<std::map<NodeId, Replacement::View>> Replacement::ask_others(
-    const std::vector<NodeId>& nodes) {
-  std::map<NodeId, View> views{{parts_.config.id, view(nodes)}};
-  for (const NodeId peer : parts_.nodes.peers()) {
-    if (contains(nodes, peer)) continue;
-    auto answer = parts_.nodes.call(peer, ViewDisks{nodes}, deadline());
-    if (!answer.ok()) {
-      std::vector<uint64_t> all = values_of(nodes);
-      all.push_back(peer.value());
-      return Status(
-          Code::kUnavailable,
-          fmt::format("node {} does not answer, and all others must agree that a disk is lost: "
-                      "start it and ask again. If its disk is lost too, replace both at once: "
-                      "drumlin admin replace {} ({})",
-                      peer.value(), fmt::join(all, " "), answer.status().message()));
-    }
-    views.emplace(peer, std::move(*answer));
-  }
-  return views;
-}
-
-// Acknowledged writes are on a majority of each shard's disks. If the lost disks include a
-// majority, they may have had the only copies, unless there is a leader, which has all writes.
-// Returns the number of such shards.
-size_t Replacement::count(const std::vector<NodeId>& nodes, const std::map<NodeId, View>& views,
-                          Replaced& out) const {
-  size_t in_doubt = 0;
-  for (size_t shard = 0; shard < parts_.registry.table().shards(); ++shard) {
-    const auto& voters = parts_.registry.table().replicas[shard];
-    const auto lost = [&](NodeId voter) { return contains(nodes, voter); };
-    if (std::none_of(voters.begin(), voters.end(), lost)) continue;
-    const auto number = static_cast<uint32_t>(shard);
-    size_t whole = 0;
-    size_t whole_voters = 0;  // a learner may lack acknowledged writes, and cannot elect a leader
-    bool led = false;
-    for (const auto& [node, view] : views) {
-      whole += view.whole.contains(number) ? 1 : 0;
-      if (view.whole.contains(number) && std::ranges::count(voters, node) != 0) ++whole_voters;
-      led = led || view.led.contains(number);
-    }
-    ++out.shards;
-    out.one_copy += whole == 1 ? 1 : 0;
-    out.no_copy += whole == 0 ? 1 : 0;
-    const size_t lacking = voters.size() - whole_voters;
-    in_doubt += !led && lacking >= raft::majority_of(voters.size()) ? 1 : 0;
-  }
-  return in_doubt;
+  return {};
 }
 
 // Fills `out` with what the loss of the nodes costs, and returns the restarts that it needs.
-Result<ShardRecovery::Plan> Replacement::weigh(const std::vector<NodeId>& nodes,
-                                               const std::map<NodeId, View>& views,
-                                               bool accept_loss, Replaced& out) {
-  const size_t in_doubt = count(nodes, views, out);
-  auto plan = parts_.recovery.plan({nodes.begin(), nodes.end()});
-  // A copy whose log may have lost its end is not whole, but founders elect a leader from such
-  // copies as soon as the new disks vote.
-  const bool needs_no_restart =
-      out.no_copy == 0 ||
-      (parts_.registry.get().version == 0 && keeps_a_replica(parts_.registry.table(), nodes));
-  if (plan.is(Code::kUnsupported) && needs_no_restart) plan = ShardRecovery::Plan();
-  if (plan.is(Code::kUnsupported))
-    return Status(Code::kFailedPrecondition,
-                  "some shards have no copy left, and " + plan.status().message());
-  DRUMLIN_TRY(plan.status());
-  // Shards with a copy can also wait for the new disks, which vote with it. Founders that never
-  // changed do so, as they need no shard 0 to return, and so does one of two voters unless the
-  // operator insists, or a new disk would have to join, which takes a leader of shard 0.
-  const bool disks_can_return =
-      !plan->restarts_catalogue() ||
-      placement::can_return_without_leader(parts_.registry.get(), plan->lost);
-  // The registry may not know the voters of a moving shard: the lost disk may have voted alone.
-  const auto moves = [this](const placement::ShardRestart& restart) {
-    return parts_.registry.get().shards[restart.shard].moving;
-  };
-  const bool loses_nothing = in_doubt == 0 && std::ranges::none_of(plan->restarts, moves);
-  const bool waits_for_disks =
-      (parts_.registry.get().version == 0 || (loses_nothing && !accept_loss && disks_can_return)) &&
-      std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);
-  if (!plan->restarts.empty() && (in_doubt > 0 || !waits_for_disks)) {
-    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan, !waits_for_disks));
-  } else if (in_doubt > 0) {
-    out.loss = fmt::format(
-        "  - in {} shards with too few whole copies, the acknowledged writes that only these disks "
-        "had\n",
-        in_doubt);
+Result<ShardRecovery::Plan> Replacement::weigh(const DiskSurvey& survey, Replaced& out) {
+  placement::Nodes absent;
+  for (const auto& [node, why] : survey.absent)
+    absent.insert(node);
+  auto planned = parts_.recovery.plan({survey.named.begin(), survey.named.end()}, absent);
+  if (!absent.empty() && (!planned.ok() || !planned->restarts.empty() ||
+                          std::ranges::count(planned->sources, NodeId()) > 0)) {
+    return survey.refuse_absence("may have the newest copy of a shard without a majority");
   }
-  if (waits_for_disks) plan->restarts.clear();
+  if (!absent.empty() && !survey.is_led(shard::kCatalogueShard))
+    return survey.refuse_absence("shard 0, which records the disks, has no leader");
+  DRUMLIN_ASSIGN(ShardRecovery::Plan plan, std::move(planned));
+  out = survey.count_copies(parts_.registry.table());
+  out.restarted = plan.restarts.size();
+  ShardRecovery::Plan lossy = plan;
+  std::erase_if(lossy.restarts, [](const auto& restart) { return restart.lossless; });
   // Coded bodies can be lost although every shard keeps its majority.
-  if (out.loss.empty() && parts_.registry.get().coding.changes != 0 && !plan->remaining.empty()) {
-    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(*plan));
+  const bool has_coded = parts_.registry.get().coding.changes != 0;
+  if (!lossy.restarts.empty() || has_coded) {
+    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(lossy));
   }
-  if (!out.loss.empty() && parts_.registry.get().coding.changes != 0 && !plan->remaining.empty()) {
-    DRUMLIN_ASSIGN(out.unreadable, parts_.recovery.count_unreadable(*plan));
+  if (!out.loss.empty() && has_coded) {
+    DRUMLIN_ASSIGN(out.unreadable, parts_.recovery.count_unreadable(lossy));
   }
-  out.restarted = plan->restarts.size();
+  if (const size_t stateless = count_stateless(parts_.registry.get(), survey, plan);
+      stateless > 0) {
+    out.loss += fmt::format(
+        "  - in {} shards with too few whole copies, what `drumlin admin salvage` cannot restore\n",
+        stateless);
+  }
   return plan;
 }
 
-Status Replacement::retire(const std::map<NodeId, std::vector<uint64_t>>& lost) {
-  for (const auto& [node, disks] : lost) {
-    for (const NodeId peer : parts_.nodes.peers()) {
-      if (!lost.contains(peer))
-        DRUMLIN_TRY(parts_.nodes.call(peer, RetireDisks{node, disks}, deadline()));
+// `forked`: shard 0 gets no leader before this, so its registry cannot be changed.
+Status Replacement::retire(const std::vector<NodeId>& nodes, const Registry& weighed, bool forked) {
+  const auto edit = [&](Registry& registry) -> Status {
+    for (const NodeId node : nodes) {
+      const auto record = registry.nodes.find(node);
+      if (record == registry.nodes.end()) continue;
+      const uint64_t present = record->second.incarnation;
+      if (present != 0 && present != weighed.nodes.at(node).incarnation)
+        return refuse_running_disk(node, parts_.config.id, /*is_new=*/true);
+      placement::retire_disk(registry, node, forked);
     }
-    DRUMLIN_TRY(parts_.peer_disks.retire(node, disks));
-  }
+    // The lost nodes may also have entered disks of which the others have not heard.
+    for (const NodeId node : placement::nodes_without_disk(registry)) {
+      if (forked && !contains(nodes, node)) placement::retire_disk(registry, node, forked);
+    }
+    return {};
+  };
+  DRUMLIN_TRY(
+      forked ? parts_.registry.impose(edit)
+             : parts_.registry.change(edit, after(parts_.runtime.clock(), kRetirementTimeout)));
+  parts_.runtime.probe("membership.disk_retired");
   return {};
 }
 
 // Plans again, because until their retirement the lost disks could still change logs and members.
 Status Replacement::restart_shards(const std::vector<NodeId>& nodes, bool accept_loss,
                                    Replaced& out) {
-  DRUMLIN_ASSIGN(const auto views, ask_others(nodes));
+  const DiskSurvey survey =
+      parts_.disk_views.ask(nodes, placement::nodes_without_disk(parts_.registry.get()));
   Replaced now;
-  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(nodes, views, accept_loss, now));
+  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(survey, now));
   out.restarted = now.restarted;
   if (plan.restarts.empty()) return {};
   if (!now.loss.empty() && !accept_loss)
@@ -203,127 +164,34 @@ Status Replacement::restart_shards(const std::vector<NodeId>& nodes, bool accept
 
 Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss,
                                       bool dry_run) {
-  if (nodes.empty()) return Status(Code::kInvalidArgument, "no node was named");
-  for (const NodeId node : nodes) {
-    if (node == parts_.config.id) {
-      return Status(Code::kInvalidArgument,
-                    fmt::format("this is node {} itself, and it has a disk: ask another node",
-                                parts_.config.id.value()));
-    }
-    if (!parts_.peer_disks.is_member(node))
-      return Status(Code::kInvalidArgument, "this cluster has no node " + node.to_string());
-  }
-  DRUMLIN_ASSIGN(const auto views, ask_others(nodes));
-  // Disks that only some nodes have retired are left from an interrupted attempt.
-  std::map<NodeId, std::vector<uint64_t>> lost;
-  for (const NodeId node : nodes) {
-    std::set<uint64_t> known;
-    std::set<uint64_t> retired;
-    for (const auto& [who, view] : views) {
-      const View::Disk& disk = view.disks.at(node);
-      if (disk.known != 0) known.insert(disk.known);
-      retired.insert(disk.retired.begin(), disk.retired.end());
-    }
-    const bool unfinished = std::any_of(known.begin(), known.end(),
-                                        [&](uint64_t disk) { return retired.contains(disk); });
-    for (const auto& [who, view] : views) {
-      const View::Disk& disk = view.disks.at(node);
-      if (!disk.heard || (unfinished && !retired.contains(disk.known))) continue;
-      if (!unfinished && !retired.empty()) {
-        return Status(Code::kFailedPrecondition,
-                      fmt::format("node {} runs on a new disk already: node {} hears it. Only if "
-                                  "that one is lost, too, stop the node, and ask again ten seconds "
-                                  "later",
-                                  node.value(), who.value()));
-      }
-      return Status(Code::kFailedPrecondition,
-                    fmt::format("node {} still runs on its disk: node {} hears it. Stop it first, "
-                                "and ask again ten seconds later",
-                                node.value(), who.value()));
-    }
-    std::vector<uint64_t>& disks = lost[node];
-    for (const uint64_t disk : known) {
-      if (!unfinished || retired.contains(disk)) disks.push_back(disk);
-    }
-    // Nodes that have never met the disk must refuse it, too.
-    for (const uint64_t disk : retired) {
-      if (!known.contains(disk)) disks.push_back(disk);
-    }
-    // Nodes that joined under an earlier release may know no disk at all. A record is still needed,
-    // as it allows the new one to join.
-    const auto& records = parts_.registry.get().nodes;
-    if (disks.empty() && records.contains(node)) disks.push_back(records.at(node).incarnation);
-  }
-  for (const auto& [who, view] : views) {
-    if (view.has_listened) continue;
-    return Status(
-        Code::kFailedPrecondition,
-        fmt::format("node {} has just started, and cannot say yet whether the lost disk is "
-                    "silent: ask again ten seconds later",
-                    who.value()));
+  // Any node may have the newest registry.
+  for (const NodeId peer : parts_.nodes.peers())
+    parts_.registry.exchange(peer).ignore();
+  DRUMLIN_TRY(check_named(nodes));
+  const Registry registry = parts_.registry.get();
+  if (!registry.names_disks) return parts_.older.replace(nodes, accept_loss, dry_run);
+  if (!parts_.replicas.admitted())
+    return Status(Code::kUnavailable, "this node does not take part yet: ask another node");
+  DiskSurvey survey = parts_.disk_views.ask(nodes, placement::nodes_without_disk(registry));
+  if (const Status silent = check_silent(registry, survey); !silent.ok()) {
+    // An interrupted command may have left shards to restart, and new disks may have come since.
+    const std::vector<NodeId> replaced = already_replaced(registry, survey);
+    std::vector<NodeId> rest = nodes;
+    std::erase_if(rest, [&](NodeId node) { return contains(replaced, node); });
+    const auto has_disk = [&](NodeId node) { return registry.nodes.at(node).incarnation != 0; };
+    if (std::ranges::any_of(rest, has_disk)) return silent;
+    survey = parts_.disk_views.ask(rest, placement::nodes_without_disk(registry));
+    const auto left = parts_.recovery.plan({});
+    if (!left.ok() || left->restarts.empty()) return silent;
   }
   Replaced out;
-  DRUMLIN_TRY(weigh(nodes, views, accept_loss, out).status());
+  DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(survey, out));
   if (dry_run) return out;
-  if (!out.loss.empty() && !accept_loss) {
-    return Status(Code::kFailedPrecondition,
-                  fmt::format("going on without the disk of node {} loses:\n{}Nothing was changed. "
-                              "If a disk can be brought back, start its node instead. Else repeat "
-                              "the command with --accept-loss",
-                              fmt::join(values_of(nodes), " and "), out.loss));
-  }
-  DRUMLIN_TRY(retire(lost));
-  const Status restarted = restart_shards(nodes, accept_loss, out);
-  if (restarted.ok()) return out;
-  return Status(Code::kUnavailable, "the disks are retired, but not all shards are restarted: " +
-                                        restarted.message() + ". Repeat the command");
-}
-
-std::optional<LostDiskBounds> Replacement::lost_disk_bounds(Cancellation& stop) {
-  LostDiskBounds lost_disk;
-  membership::KnownDisks disks;
-  bool replaces = false;
-  // The peers may know of further nodes, which must be asked too.
-  for (std::set<NodeId> answered;;) {
-    const std::vector<NodeId> peers = parts_.nodes.peers();
-    const auto next = std::ranges::find_if(peers, [&](NodeId peer) {
-      return !answered.contains(peer) && !parts_.registry.get().is_joining(peer);
-    });
-    if (next == peers.end()) break;
-    // An older release does not know these requests.
-    const Status exchanged = parts_.registry.exchange(*next);
-    const auto known = exchanged.ok() || exchanged.is(Code::kUnsupported)
-                           ? parts_.disk_exchange.exchange(*next)
-                           : exchanged;
-    const auto answer =
-        known.ok() ? parts_.nodes.call(*next, GetLostDiskBounds{}, deadline()) : known.status();
-    if (answer.ok()) {
-      disks.merge(*known);
-      replaces = replaces || answer->retired;
-      lost_disk.boot = std::max(lost_disk.boot, answer->bounds.boot);
-      for (const auto& [group, term] : answer->bounds.terms)
-        lost_disk.terms[group] = std::max(lost_disk.terms[group], term);
-    }
-    if (answer.ok() || answer.is(Code::kUnsupported)) {
-      answered.insert(*next);
-    } else if (!parts_.runtime.sleep_for(kReplacementRetryDelay, &stop).ok()) {
-      return std::nullopt;
-    }
-  }
-  if (!replaces && is_proven_first_disk(parts_.registry.get(), parts_.config.id))
-    return std::nullopt;
-  lost_disk.boot = disks.first_boot_of_new_disk(parts_.config.id, lost_disk.boot);
-  return lost_disk;
-}
-
-KnownBounds Replacement::bounds_of(NodeId node) const {
-  KnownBounds out;
-  for (const wal::Retired& disk : parts_.peer_disks.retired(node)) {
-    out.retired = true;
-    out.bounds.boot = std::max(out.bounds.boot, disk.boot);
-  }
-  for (const auto& [id, group] : parts_.replicas.groups())
-    out.bounds.terms[id] = group->core().term();
+  if (!out.loss.empty() && !accept_loss) return DiskSurvey{nodes, {}, {}}.refuse_loss(out);
+  DRUMLIN_TRY(retire(survey.named, registry, is_catalogue_stuck(registry, survey, plan)));
+  if (!survey.absent.empty()) return out;
+  const Status restarted = restart_shards(survey.named, accept_loss, out);
+  if (!restarted.ok()) return explain_failed_restarts(restarted);
   return out;
 }
 
@@ -347,8 +215,9 @@ CopyCounts Replacement::copies() {
   add(led());
   for (const NodeId peer : parts_.nodes.peers()) {
     if (!parts_.nodes.connected(peer, rpc::Lane::kBulk)) continue;
-    if (const auto answer = parts_.nodes.call(peer, CountCopies{}, deadline()); answer.ok())
-      add(*answer);
+    const auto answer =
+        parts_.nodes.call(peer, CountCopies{}, after(parts_.runtime.clock(), DiskViews::kTimeout));
+    if (answer.ok()) add(*answer);
   }
   const placement::Registry& registry = parts_.registry.get();
   const size_t usual = registry.copies();
@@ -358,22 +227,6 @@ CopyCounts Replacement::copies() {
     if (whole < (shard == 0 ? registry.copies_of(0) : usual)) ++out.incomplete;
   }
   return out;
-}
-
-Status take_over(wal::SuperblockStore& superblock, const LostDiskBounds& lost_disk,
-                 const std::vector<GroupId>& groups) {
-  return superblock.change([&](wal::Superblock& block) {
-    if (lost_disk.boot > block.boot_counter) {
-      block.boot_counter = lost_disk.boot;
-      // `runs` is indexed by the distance from the boot counter, which changes here.
-      block.runs.clear();
-    }
-    for (const GroupId group : groups) {
-      block.losses[group] = {block.boot_counter + 1, wal::Loss::Cause::kNewDisk, Term(), LogIndex(),
-                             wal::Loss::kNewDiskText};
-    }
-    block.admitted = true;
-  });
 }
 
 }  // namespace drumlin::node

@@ -4,7 +4,8 @@
 
 #include <algorithm>
 
-#include "node/recovery/replacement.h"
+#include "placement/disks.h"
+#include "placement/restart_rules.h"
 #include "replica/read_state.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
@@ -30,7 +31,7 @@ ReplicaView view_of(const ShardRecovery::Parts& parts, const replica::Group& gro
   using Copy = ReplicaView::Copy;
   const raft::Raft& core = group.core();
   const bool on_new_disk = is_on_new_disk(parts, group.id());
-  const bool votes = core.members().votes(parts.config.id);
+  const bool votes = core.is_voter();
   ReplicaView out;
   if (!parts.peer_disks.admitted()) {
     out.copy = Copy::kUnused;
@@ -50,6 +51,9 @@ ReplicaView view_of(const ShardRecovery::Parts& parts, const replica::Group& gro
   out.last_index = core.last_index().value();
   out.voters = core.members().voters;
   out.outgoing = core.members().outgoing;
+  for (const auto& [node, disk] : core.members().disks) {
+    if (core.members().votes(node)) out.disks.emplace(node, disk);
+  }
   out.shortened = core.damage().mark != 0;
   return out;
 }
@@ -133,6 +137,9 @@ Status ShardRecovery::add_views(NodeId node, Views& views) {
                               ReplicaViews{std::vector<ReplicaView>(views.size())}));
   for (size_t shard = 0; shard < views.size(); ++shard) {
     ReplicaView& view = views[shard][node] = theirs.shards[shard];
+    // The handshake has refused any other disk.
+    const auto& records = parts_.registry.get().nodes;
+    if (records.contains(node)) view.disk = records.at(node).disk;
     // A fresh disk does not know yet that it replaces another.
     if (view.copy == ReplicaView::Copy::kUnused && !parts_.peer_disks.retired(node).empty())
       view.copy = ReplicaView::Copy::kNone;
@@ -140,17 +147,27 @@ Status ShardRecovery::add_views(NodeId node, Views& views) {
   return {};
 }
 
-Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
+Result<ShardRecovery::Plan> ShardRecovery::plan(placement::Nodes lost,
+                                                const placement::Nodes& absent) {
   // Any node may have the newest registry, with the last ids that were given out.
+  placement::Nodes informed{parts_.config.id};
   for (const NodeId peer : parts_.nodes.peers()) {
-    if (!lost.contains(peer)) parts_.registry.exchange(peer).ignore();
+    if (!lost.contains(peer) && parts_.registry.exchange(peer).ok()) informed.insert(peer);
   }
   const placement::Registry registry = parts_.registry.get();
+  lost.merge(placement::nodes_without_disk(registry));
   Plan out{lost, {}, {}, {}};
   Views views(registry.shards.size());
   std::vector<NodeId> hosts;
   for (const auto& [node, record] : registry.nodes) {
     if (lost.contains(node)) continue;
+    if (absent.contains(node)) {
+      out.remaining.insert(node);
+      for (placement::ShardViews& of_shard : views)
+        of_shard[node] = {.copy = ReplicaView::Copy::kWhole, .term = 1, .disk = record.disk};
+      continue;
+    }
+    out.fenced = out.fenced && (informed.contains(node) || !registry.names_disks);
     const Status answered = add_views(node, views);
     if (answered.is(Code::kUnsupported)) {
       return Status(Code::kUnsupported,
@@ -173,8 +190,8 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   }
   if (hosts.empty()) hosts.push_back(parts_.config.id);
   const WallTime now = parts_.replicas.clocks()->now().time;
-  if (placement::can_return_without_leader(registry, lost) ||
-      !is_without_majority(views[shard::kCatalogueShard], hosts, now)) {
+  if (!registry.names_disks && (placement::can_return_without_leader(registry, lost) ||
+                                !is_without_majority(views[shard::kCatalogueShard], hosts, now))) {
     // Voters with shortened logs can wait for the new disks, which keeps cursors and sessions.
     for (placement::ShardViews& of_shard : views) {
       for (auto& [node, view] : of_shard)
@@ -183,7 +200,8 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(const placement::Nodes& lost) {
   }
   for (uint32_t number = 0; number < views.size(); ++number) {
     out.sources.push_back(placement::best_copy(views[number]));
-    DRUMLIN_ASSIGN(const auto restart, placement::plan_restart(number, views[number], hosts, now));
+    DRUMLIN_ASSIGN(const auto restart,
+                   placement::plan_restart_in(registry, number, views[number], hosts, now));
     if (restart) out.restarts.push_back(*restart);
   }
   return out;
@@ -234,7 +252,8 @@ Result<Remains> ShardRecovery::gather(const Plan& plan) {
   }
   DRUMLIN_ASSIGN(out.own_key, find_own_key(plan));
   DRUMLIN_TRY(find_catalogue(plan, out));
-  if (plan.restarts_catalogue()) out.differences = shard::reconcile(out.catalogue, out.shards);
+  if (plan.restarts_catalogue() && !plan.restarts.front().lossless)
+    out.differences = shard::reconcile(out.catalogue, out.shards);
   return out;
 }
 
@@ -250,8 +269,10 @@ Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) 
 }
 
 Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
-  shard::Restart order{restart.term, restart.index,
-                       raft::Membership{{restart.host}, {}, restart.learners}.encode()};
+  const raft::Membership members{{restart.host}, {}, restart.learners, restart.disks};
+  shard::Restart order{restart.term, restart.index, members.encode()};
+  if (restart.lossless)
+    return ask(restart.host, {Step::kRestart, restart.shard, shard::encode(order)}).status();
   const auto shards = static_cast<uint32_t>(remains.shards.size());
   for (const shard::BucketRecord& bucket : remains.catalogue.buckets) {
     if (shard::partition_in(bucket.name, restart.shard, shards) < bucket.partitions)
@@ -265,6 +286,7 @@ Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remain
 Status ShardRecovery::carry_out(const Plan& plan) {
   const std::vector<ShardRestart>& restarts = plan.restarts;
   if (restarts.empty()) return {};
+  if (!plan.fenced) return {Code::kUnavailable, "a node has not confirmed that it refuses them"};
   DRUMLIN_TRY(first_failure(results_of(
       parts_.runtime, "apply log", restarts.size(), kRecoveryStepsAtOnce,
       [this, restarts](size_t i) {
@@ -278,13 +300,15 @@ Status ShardRecovery::carry_out(const Plan& plan) {
     return Status();
   };
   const size_t first = plan.restarts_catalogue() ? 1 : 0;
-  if (plan.restarts_catalogue()) {
-    DRUMLIN_TRY(parts_.registry.impose(record));
-    DRUMLIN_TRY(restart(restarts.front(), *remains));
-  } else {
-    DRUMLIN_TRY(
-        parts_.registry.change(record, after(parts_.runtime.clock(), kRecoveryStepTimeout)));
+  const Instant deadline = after(parts_.runtime.clock(), kRecoveryStepTimeout);
+  DRUMLIN_TRY(plan.restarts_catalogue() ? parts_.registry.impose(record)
+                                        : parts_.registry.change(record, deadline));
+  // If a host is lost after it has gone on alone, only the registry tells the others so.
+  for (const NodeId node : plan.remaining) {
+    if (node != parts_.config.id && parts_.registry.get().names_disks)
+      DRUMLIN_TRY(parts_.registry.exchange(node));
   }
+  if (plan.restarts_catalogue()) DRUMLIN_TRY(restart(restarts.front(), *remains));
   return first_failure(results_of(parts_.runtime, "restart shard", restarts.size() - first,
                                   kRecoveryStepsAtOnce, [this, restarts, remains, first](size_t i) {
                                     return restart(restarts[first + i], *remains);

@@ -45,11 +45,12 @@ struct ReplicaViews {
   std::vector<placement::ReplicaView> shards;
   void fields(auto& a) {
     for (placement::ReplicaView& view : shards) {
-      raft::Membership members{view.voters, view.outgoing, {}};
+      raft::Membership members{view.voters, view.outgoing, {}, view.disks};
       a(view.copy, view.has_state, view.leads, view.term, view.last_term, view.last_index);
       a.encoded(members);
       view.voters = members.voters;
       view.outgoing = members.outgoing;
+      view.disks = members.disks;
     }
     for (placement::ReplicaView& view : shards) {
       if (a.more()) a(view.shortened);
@@ -74,18 +75,22 @@ class ShardRecovery {
     placement::Nodes remaining;
     std::vector<NodeId> sources;  // by shard, as placement::best_copy()
     std::vector<placement::ShardRestart> restarts;
+    // Whether every remaining node had this node's registry before it said what it has.
+    bool fenced = true;
 
     bool restarts_catalogue() const { return !restarts.empty() && restarts.front().shard == 0; }
   };
   // Changes nothing. kUnavailable: a node that is not `lost` does not answer. kUnsupported: one
   // does not serve the feature level. kFailedPrecondition: as placement::plan_restart().
-  Result<Plan> plan(const placement::Nodes& lost);
+  // Nodes without a disk count as lost too. The `absent` ones are not asked, and count as intact
+  // voters without a state, so no restart of such a plan may be carried out.
+  Result<Plan> plan(placement::Nodes lost, const placement::Nodes& absent = {});
   // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
   // are to wait for new disks instead, and their catalogue is not reconciled.
   Result<std::string> cost_of(const Plan& plan, bool restarts = true);
   // As unreadable_bodies(), from the best copies, so it needs no leaders. Changes nothing.
   Result<std::vector<uint64_t>> count_unreadable(const Plan& plan);
-  // REQUIRES: all remaining nodes have retired the disks of the lost ones.
+  // REQUIRES: the disks of the lost nodes were retired before the plan was made.
   Status carry_out(const Plan& plan);
 
   // `drumlin admin recover`: lets the shard go on without what this node's replica has lost, or

@@ -50,7 +50,7 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
   for (const shard::LargeBody& body : shard::chunks_in(entry.command())) {
     const Status here = repair_.complete_or_defer(shard, body, deadline);
     if (here.ok()) continue;
-    if (here.is(Code::kNoSpace) && group.core().members().votes(services_.options.self)) {
+    if (here.is(Code::kNoSpace) && group.core().is_voter()) {
       services_.runtime.probe("gate.passed_without_room");
       const Instant held_since = deadline - services_.options.request_timeout;
       if (entry.index > commit) services_.runtime.sleep_until(held_since + kOthersFirst).ignore();

@@ -90,7 +90,7 @@ void CatchUp::ask_leader(Group& group, Cancellation& stop) {
   const Clock& clock = services_.runtime.clock();
   const NodeId leader = group.core().leader();
   if (leader == NodeId() || leader == services_.options.self || !services_.kv.durable()) return;
-  if (!group.core().members().votes(services_.options.self)) return;
+  if (!group.core().is_voter()) return;
   const Result<ShardSize> own = size_of(group);
   if (!own.ok()) return;
   const uint64_t free_bytes = space_.free_bytes();

@@ -175,7 +175,9 @@ Result<std::unique_ptr<Group>> OpeningGroups::open(GroupId id, std::unique_ptr<A
   services_.wal.cut(id,
                     log.start() == log.last_index() ? services_.wal.last_index(id) : log.start());
   if (services_.options.reset_members) DRUMLIN_TRY(reset_members(id, log));
-  const bool votes = members_of(id, log).votes(services_.options.self);
+  const raft::Membership members = members_of(id, log);
+  const NodeId self = services_.options.self;
+  const bool votes = members.votes(self) && members.disk_of(self) == services_.options.disk;
   const bool state_lost = applier->applied() < log.start();
   raft::Raft::Config config = config_of(id);
   const auto slot = services_.hard_states.get(id);
@@ -221,10 +223,12 @@ raft::Membership OpeningGroups::members_of(GroupId id, const raft::Log& log) con
 
 // The entry has a term of its own, as no leader has made it.
 Status OpeningGroups::reset_members(GroupId id, raft::Log& log) {
-  if (members_of(id, log) == founders_of(id)) return {};
+  raft::Membership alone{{services_.options.self}, {}, {}};
+  alone.set_disk(services_.options.self, services_.options.disk);
+  if (members_of(id, log) == alone) return {};
   const Term term = std::max(services_.hard_states.get(id).term, log.last_term()) + 1;
   const raft::Entry entry{term, log.last_index() + 1, raft::EntryKind::kMembership,
-                          Blob(founders_of(id).encode())};
+                          Blob(alone.encode())};
   log.append(entry);
   if (services_.watch != nullptr) services_.watch->appended(id, {&entry, 1});
   return write_durably({record_of(id, entry)});
@@ -244,6 +248,8 @@ raft::Raft::Config OpeningGroups::config_of(GroupId id) const {
   config.max_uncommitted_bytes = options.uncommitted_bytes;
   config.probes = services_.runtime.probes();
   config.witnesses = [&cluster = services_.cluster, id] { return cluster.witnesses_of(id); };
+  config.disk = options.disk;
+  config.is_retired = std::bind_front(&ClusterView::is_retired, &services_.cluster);
   config.rng = services_.runtime.random().stream("raft/" + id.to_string());
   return config;
 }

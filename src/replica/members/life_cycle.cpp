@@ -53,7 +53,7 @@ uint64_t LifeCycle::states_discarded() const {
 // A replica that has lost its log may also have lost the entry that added it.
 bool LifeCycle::held() const {
   const NodeId self = services_.options.self;
-  return core_.members().contains(self) ||
+  return core_.is_member() ||
          (core_.damage().mark != 0 && services_.cluster.placement_of(id_).holders.contains(self));
 }
 

@@ -42,7 +42,7 @@ class LifeCycle {
   // Whether this node is a member of the shard, as far as it knows.
   bool held() const;
   // Whether it is the only one.
-  bool alone() const { return core_.members().all() == raft::Nodes{services_.options.self}; }
+  bool alone() const { return core_.is_member() && core_.members().all().size() == 1; }
   bool vacant() const { return stage_ == Stage::kVacant; }
   bool set_aside() const { return stage_ == Stage::kAside; }
   // The same for any reactor.

@@ -164,7 +164,7 @@ std::string LifeCycle::loss() const {
     const ClusterView& cluster = services_.cluster;
     const bool was_filled =
         cluster.is_settled(id_) && cluster.placement_of(id_).holders.contains(self);
-    if (core_.members().votes(self) || was_filled) return "the key-value store";
+    if (core_.is_voter() || was_filled) return "the key-value store";
   }
   if (core_.damage().mark == 0) return {};
   const auto& losses = services_.superblock.get().losses;

@@ -82,7 +82,7 @@ Status Snapshots::get_chunks(const SnapshotPart& part) {
   for (const auto& body : loop_.bodies()->incomplete(part.shard, std::move(named))) {
     const Status here = loop_.bodies()->complete(part.shard, body, deadline);
     // As in gate.h: a voter fetches what it has no room for later.
-    if (here.is(Code::kNoSpace) && core_.members().votes(services_.options.self)) continue;
+    if (here.is(Code::kNoSpace) && core_.is_voter()) continue;
     if (here.is(Code::kUnavailable) || here.is(Code::kNoSpace)) {
       services_.runtime.probe("replica.snapshot_awaits_chunks");
       return {Code::kExhausted, "fetching the chunks of large bodies"};

@@ -105,7 +105,8 @@ class Snapshots::Source {
 
 bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
   return !stopped_ && core_.role() == raft::Role::kLeader && core_.term() == wanted.term &&
-         core_.members().contains(wanted.peer);
+         core_.members().contains(wanted.peer) &&
+         core_.members().disk_of(wanted.peer) == wanted.disk;
 }
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
@@ -158,6 +159,7 @@ Result<LogIndex> Snapshots::send_image(const Applier::Image& image,
   SnapshotPart part;
   part.shard = static_cast<uint32_t>(group_.value());
   part.term = wanted.term;
+  part.to_disk = wanted.disk;
   part.index = image.index;
   part.index_term = core_.log().term_at(image.index);
   // two transfers must not have the same id

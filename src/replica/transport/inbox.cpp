@@ -72,7 +72,7 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
   const bool full = !parts_.space.admits_entries(payload.size());
   for (GroupMessage& message : *batch) {
     Group* const group = find(message.group);
-    if (group == nullptr) continue;
+    if (group == nullptr || group->core().is_for_other_disk(message.message)) continue;
     const bool entries = !message.message.entries.empty();
     if (entries && full) keep_required_entries(*group, message.message);
     if (entries && (overloaded || message.message.entries.empty())) {
@@ -142,6 +142,8 @@ Result<QueryReply> Inbox::query(NodeId from, QueryRequest& request) {
 
 Result<SnapshotReply> Inbox::take_snapshot(NodeId from, const SnapshotPart& part) {
   Group* const group = find(GroupId(part.shard));
+  if (part.to_disk != parts_.services.options.disk)
+    return Status(Code::kAborted, "the snapshot is for another disk of this node");
   if (group == nullptr || !parts_.requests.admitted() || !group->life().occupy()) {
     return Status(Code::kUnavailable, "not a replica (yet)");
   }

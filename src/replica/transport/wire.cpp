@@ -46,6 +46,8 @@ void fill(rpc::RopeBuilder& builder, wire::RaftMessage::Builder out, const Group
   out.setUsesBounds(!m.from_older_peer);
   out.setHasWholeTerm(m.has_whole_term);
   out.setLoss(static_cast<uint8_t>(m.loss));
+  out.setFromDisk(m.from_disk.value());
+  out.setToDisk(m.to_disk.value());
   if (!m.witnesses.empty()) {
     auto witnesses = out.initWitnesses(static_cast<uint32_t>(m.witnesses.size()));
     for (uint32_t i = 0; i < witnesses.size(); ++i)
@@ -75,7 +77,7 @@ uint32_t words_of(const Blob& bytes) {
 // costs time.
 uint32_t words_of(std::span<const GroupMessage> batch) {
   constexpr uint32_t kRoot = 3;  // pointer, struct, tag of the list
-  constexpr uint32_t kMessage = 11;
+  constexpr uint32_t kMessage = 13;
   constexpr uint32_t kEntry = 3;
   uint32_t words = kRoot;
   for (const GroupMessage& item : batch) {
@@ -113,6 +115,8 @@ Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, Group
   m.has_whole_term = in.getHasWholeTerm();
   m.loss = static_cast<raft::LossKind>(in.getLoss());
   if (m.loss > raft::LossKind::kAccepted) return malformed("kind of loss");
+  m.from_disk = DiskId(in.getFromDisk());
+  m.to_disk = DiskId(in.getToDisk());
   const auto witnesses = in.getWitnesses();
   if (witnesses.size() > room) return malformed("number of witnesses");
   room -= witnesses.size();
@@ -231,6 +235,7 @@ std::string encode(const QueryRequest& request) {
   root.setMaxBody(request.max_body);
   root.setLevel(request.level);
   root.setApplied(request.applied.value());
+  root.setDisk(request.disk.value());
   return std::move(builder).finish();
 }
 
@@ -250,6 +255,7 @@ Result<QueryRequest> QueryRequest::decode(std::string_view bytes) {
     out.max_body = root.getMaxBody();
     out.level = root.getLevel();
     out.applied = LogIndex(root.getApplied());
+    out.disk = DiskId(root.getDisk());
     return Status();
   }));
   return out;
@@ -299,6 +305,7 @@ std::string encode(const SnapshotPart& part) {
   root.setHash(part.hash);
   root.setAgain(part.again);
   root.setContinues(part.continues);
+  root.setToDisk(part.to_disk.value());
   auto rows = root.initRows(static_cast<uint32_t>(part.rows.size()));
   for (uint32_t i = 0; i < rows.size(); ++i) {
     rows[i].setKey(as_data(part.rows[i].key));
@@ -323,6 +330,7 @@ Result<SnapshotPart> SnapshotPart::decode(std::string_view bytes) {
     out.hash = root.getHash();
     out.again = root.getAgain();
     out.continues = root.getContinues();
+    out.to_disk = DiskId(root.getToDisk());
     // Each row has a key of at least a word.
     if (root.getRows().size() > bytes.size() / sizeof(uint64_t)) return malformed("number of rows");
     out.rows.reserve(root.getRows().size());

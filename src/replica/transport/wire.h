@@ -85,6 +85,7 @@ struct QueryRequest {
   // it only confirms that, and the asker saves the transfer of a large answer.
   LogIndex applied = {};
   LogIndex confirmed = {};  // not encoded: with QueryReply::confirmed, a follower answers
+  DiskId disk = {};         // the asker's
   static Result<QueryRequest> decode(std::string_view bytes);
 };
 std::string encode(const QueryRequest& request);
@@ -128,6 +129,7 @@ struct SnapshotPart {
   bool again = false;      // of the last part: another round follows, so nothing is installed
   uint64_t continues = 0;  // the transfer of the previous round; 0: none
   size_t wire_bytes = 0;   // not encoded: decode() sets it
+  DiskId to_disk = {};     // the disk that the leader's log names
   static Result<SnapshotPart> decode(std::string_view bytes);
 };
 std::string encode(const SnapshotPart& part);

@@ -1,4 +1,4 @@
-#include "membership/disks/disk_exchange.h"
+#include "membership/older_levels/disk_exchange.h"
 
 namespace drumlin::membership {
 namespace {
@@ -44,6 +44,8 @@ void DiskExchange::run(Cancellation& stop) {
   std::vector<uint64_t> disks;
   std::map<NodeId, uint64_t> told;  // the run of each peer that has these disks
   while (parts_.runtime.sleep_for(kDiskExchangeInterval, &stop).ok()) {
+    // Afterwards only the disks that were retired before are worth passing on.
+    if (parts_.peer_disks.follows_registry() && parts_.peer_disks.known().retired.empty()) continue;
     const std::vector<uint64_t> now = incarnations_in(disks_to_pass_on(parts_, parts_.peer_disks));
     if (std::exchange(disks, now) != now) told.clear();
     for (const auto& [peer, seen] : std::map(parts_.peer_disks.seen())) {

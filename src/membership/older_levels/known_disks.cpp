@@ -1,14 +1,12 @@
-#include "membership/disks/known_disks.h"
+#include "membership/older_levels/known_disks.h"
 
 #include <algorithm>
 
+#include "placement/disks.h"
+
 namespace drumlin::membership {
-namespace {
 
-// A node that started once a second would need thirty years for these.
-constexpr uint64_t kBootsPerDisk = 1'000'000'000;
-
-}  // namespace
+using placement::kBootsPerDisk;
 
 void KnownDisks::merge(const KnownDisks& theirs) {
   for (const auto& [node, disks] : theirs.retired) {

@@ -1,4 +1,5 @@
 // KnownDisks: which disk each node has, and which it has lost, as one node passes it on to another.
+// Once the registry names disks (disks/first_disks.h), only those retired before still matter.
 // Pure.
 //
 // Without it a node would accept the first disk that it meets under a number. After the nodes that

@@ -1,0 +1,29 @@
+#include "placement/restart_rules.h"
+
+#include <algorithm>
+
+namespace drumlin::placement {
+
+Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, uint32_t shard,
+                                                    const ShardViews& views,
+                                                    const std::vector<NodeId>& hosts,
+                                                    WallTime now) {
+  DRUMLIN_ASSIGN(std::optional<ShardRestart> restart, plan_restart(shard, views, hosts, now));
+  if (!restart) return restart;
+  const Nodes& voters = registry.shards.at(shard).voters;
+  const auto remains = [&](NodeId node) {
+    return views.contains(node) && views.at(node).has_state;
+  };
+  // Before the registry names disks, an empty one may have stood in for a voter.
+  restart->lossless =
+      restart->lossless && registry.names_disks &&
+      2 * static_cast<size_t>(std::ranges::count_if(voters, remains)) >= voters.size();
+  return restart;
+}
+
+bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound) {
+  const auto holds = [&](NodeId node) { return record.holders.contains(node); };
+  return std::ranges::any_of(lost, holds) && std::ranges::any_of(unsound, holds);
+}
+
+}  // namespace drumlin::placement

@@ -1,0 +1,18 @@
+// What the registry adds to the replicas' own views when shards are restarted (restarts.h). Pure.
+#pragma once
+
+#include "placement/restarts.h"
+
+namespace drumlin::placement {
+
+// As plan_restart(), but lossless only if the registry agrees. The remaining logs know nothing of an
+// earlier restart whose host has gone on alone, and is lost now.
+Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, uint32_t shard,
+                                                    const ShardViews& views,
+                                                    const std::vector<NodeId>& hosts, WallTime now);
+
+// Whether a shard without a leader may elect none before the `lost` disks are retired, because a
+// full election waits for them. `unsound`: the remaining nodes without a complete replica.
+bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound);
+
+}  // namespace drumlin::placement
