@@ -23,6 +23,7 @@ drumlin_room(NAME sim/plan FOLDERS plan DEPS base placement LIBS fmt::fmt)
 # Rigs: one part of a node alone.
 drumlin_room(NAME sim/rigs FOLDERS rigs EXCEPT rigs/*/* DEPS base)
 drumlin_room(NAME sim/rigs/raft FOLDERS rigs/raft DEPS base raft sim/rigs)
+drumlin_room(NAME sim/rigs/disks FOLDERS rigs/disks DEPS base membership placement raft replica sim/rigs/raft)
 drumlin_room(NAME sim/rigs/semaphore FOLDERS rigs/semaphore DEPS base runtime sim/runtime sim/rigs)
 drumlin_room(NAME sim/rigs/txn FOLDERS rigs/txn DEPS base kv/api kv/memory txn shard sim/rigs)
 drumlin_room(

@@ -1,3 +1,3 @@
 drumlin_test(NAME membership_test
   ALSO ../wal/fake_disk.cpp ../wal/machine.cpp
-  DEPS node sim/runtime)
+  DEPS node sim/runtime sim/rigs/disks)
