@@ -29,12 +29,13 @@ bool AddressBook::has_moved() const {
 bool AddressBook::is_current(NodeId node, const Announcement& announcement) const {
   const PeerDisks& disks = parts_.peer_disks;
   if (node == parts_.config.id || !disks.is_member(node)) return false;
-  if (disks.follows_registry()) {
-    const auto& records = parts_.registry.get().nodes;
-    if (!records.contains(node) || records.at(node).incarnation != announcement.incarnation)
-      return false;
-  }
   const auto seen = disks.seen().find(node);
+  // A fresh disk is in no registry, but a retired one is not among those that are seen either.
+  const placement::Registry& registry = parts_.registry.get();
+  if (seen == disks.seen().end() && registry.names_disks && !registry.is_joining(node)) {
+    return registry.nodes.contains(node) &&
+           registry.nodes.at(node).incarnation == announcement.incarnation;
+  }
   if (seen == disks.seen().end())
     return std::ranges::count(disks.retired(node), announcement.incarnation,
                               &wal::Retired::incarnation) == 0;

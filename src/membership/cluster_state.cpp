@@ -37,8 +37,10 @@ void ClusterState::update() {
       placements_.back().target = members_with_disks(registry, shard.target);
   }
   coding_ = {registry.coding.changes, registry.coding.scheme, registry.coding.hurried, {}};
-  for (const auto& [id, node] : registry.nodes)
-    coding_.nodes.insert(id);
+  // The fragments of a retired disk are not away, but gone.
+  for (const auto& [id, node] : registry.nodes) {
+    if (!placement::awaits_disk(registry, id)) coding_.nodes.insert(id);
+  }
 }
 
 std::vector<NodeId> ClusterState::plan_slots(uint32_t shard, coding::Scheme scheme,

@@ -236,12 +236,17 @@ void Node::Parts::build_views() {
 
 void Node::Parts::store_enrollment(const membership::Enrollment& next) {
   const placement::Registry& last = registry->get();
-  const auto has_lost_disk = [&](const auto& each) {
-    const auto before = last.nodes.find(each.first);
-    return before != last.nodes.end() && before->second.boot_range < each.second.boot_range;
-  };
-  const bool lacks_copies =
-      last.names_disks && std::ranges::any_of(next.registry.nodes, has_lost_disk);
+  bool lacks_copies = false;
+  for (const auto& [id, node] : next.registry.nodes) {
+    const auto before = last.nodes.find(id);
+    if (!last.names_disks || before == last.nodes.end() ||
+        before->second.boot_range == node.boot_range) {
+      continue;
+    }
+    lacks_copies = true;
+    log.warn("membership", "an operator has replaced a peer's disk: the old one is refused",
+             {{"peer", id}, {"incarnation", before->second.incarnation}});
+  }
   // A disk that has taken part under one id must not go on under another: it may have founded a
   // second cluster before it met this one.
   const auto own = next.registry.nodes.find(config.id);

@@ -170,6 +170,26 @@ class Strays(Losing):
 
 
 class Missing(Losing):
+    def test_a_disk_is_not_given_up_while_another_lacks_its_fragments(self) -> None:
+        self.start_coded(3, {})
+        first, second, third = self.world.nodes
+        self.stop(second, third)
+        for path in self.files():
+            if path.is_relative_to(third.data):
+                path.unlink()
+        self.start_again(third)
+
+        def names_the_loss() -> bool:
+            refused = admin(first, "replace", 2, check=False)
+            self.assertNotIn("is refused from now on", refused.stdout)
+            return "too few fragments on the remaining drives" in refused.stderr
+
+        wait_until("replace names the coded bodies", names_the_loss)
+        self.start_again(second)
+        self.await_fragments(6 * len(SIZES))
+        self.read_all()
+        self.done()
+
     def test_deleted_fragments_and_copies_return_without_a_read(self) -> None:
         self.start_coded(3, {"timers.fragment_check_ms": "1000"})
         self.put(STRIPE)
@@ -299,7 +319,7 @@ class Backups(Losing):
         self.s3.delete_object(Bucket=self.BUCKET, Key="lost")
         wait_until("node 3 counts as silent",
                    lambda: admin(first, "replace", 3, "--dry-run", check=False).returncode == 0)
-        self.assertEqual(call_api(self.world, "POST", "/v1/replace?nodes=3")[0], 200)
+        self.assertEqual(call_api(self.world, "POST", "/v1/replace?nodes=3&accept-loss")[0], 200)
         self.assertIn("not saved: the object lost of ", self.drumlin("backup", place, code=3))
         self.drumlin("backup", place)
         self.stop(first, second)

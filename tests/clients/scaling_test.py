@@ -237,13 +237,14 @@ class Commands(unittest.TestCase):
 
     def test_dangerous_commands_are_refused(self) -> None:
         first = self.start(3)
+        wait_until("the first start ends", lambda: view(first)["version"] == 1)
         self.assert_refused("3 copies need 3 nodes", first, "drain", 2)
         self.assert_refused("drumlin admin drain 2", first, "remove", 2)
         self.assert_refused("has no node 9", first, "drain", 9)
         self.assert_refused("5 copies need 5 active nodes", first, "replicas", 5)
         self.assert_refused("must be 1, 3 or 5", first, "replicas", 2)
         self.assert_refused("has a replica of shard 0 already", first, "move", 0, 1, 2)
-        self.assertEqual(view(first)["version"], 0)
+        self.assertEqual(view(first)["version"], 1)
 
     def test_moves_can_be_planned_made_by_hand_and_undone(self) -> None:
         first = self.start(3)

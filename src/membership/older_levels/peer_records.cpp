@@ -63,9 +63,14 @@ Status PeerDisks::retire(NodeId node, const std::vector<uint64_t>& incarnations)
 Status PeerDisks::learn(const KnownDisks& theirs) {
   const Mutex::Guard guard(changing_);
   KnownDisks next = known();
-  next.merge(follows_registry() ? KnownDisks{{}, theirs.retired} : theirs);
+  next.merge(theirs);
   next.forget(config_.id);
-  std::erase_if(next.present, [this](const auto& each) { return was_removed(each.first); });
+  std::erase_if(next.present, [this](const auto& each) {
+    const auto& [node, disk] = each;
+    if (!follows_registry() || seen_.contains(node)) return was_removed(node);
+    return !registry_.nodes.contains(node) ||
+           registry_.nodes.at(node).incarnation != disk.incarnation;
+  });
   if (next == known()) return {};
   runtime_.probe("membership.disks_learned");
   seen_ = next.present;

@@ -9,6 +9,7 @@
 #include "node/admin/admin.h"
 #include "node/admin/capacity.h"
 #include "placement/changes.h"
+#include "placement/disks.h"
 
 namespace drumlin::node {
 namespace {
@@ -213,7 +214,10 @@ class ClusterPage {
     for (const NodeId id : registry_.active()) {
       zones.insert(registry_.nodes.at(id).zone);
       const auto report = survey_.nodes.find(id);
-      if (report == survey_.nodes.end()) {
+      if (placement::awaits_disk(registry_, id)) {
+        out.emplace_back(
+            fmt::format("node {} has no disk: start it with an empty data directory", id.value()));
+      } else if (report == survey_.nodes.end()) {
         out.emplace_back(fmt::format(
             "node {0} does not answer, so balancing waits: start it, or drain it", id.value()));
       } else if (report->second.full) {

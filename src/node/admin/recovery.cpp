@@ -1,4 +1,6 @@
 // Lost entries and lost disks.
+#include <fmt/format.h>
+
 #include <boost/json.hpp>
 
 #include "node/admin/admin.h"
@@ -19,6 +21,26 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
   return leaderless + std::max(led, counted.unreadable_bodies);
 }
 
+// The slots do not show fragments that a new disk or drive is still to get back. Only the leaders'
+// counts do. Returns a line for Replaced::loss, or nothing.
+Result<std::string> loss_by_counts(const membership::Survey& survey, size_t shards) {
+  const replica::CodingReport counted = survey.coding();
+  if (counted.unreadable_bodies > 0) {
+    return fmt::format("  - {} too few fragments on the remaining drives\n",
+                       health::counted(counted.unreadable_bodies, "coded body, which has",
+                                       "coded bodies, which have"));
+  }
+  const auto is_led = [](const auto& leader) { return leader.second != nullptr; };
+  const auto led = static_cast<size_t>(std::ranges::count_if(survey.leaders(shards), is_led));
+  if (counted.shards >= led) return std::string();
+  return Status(
+      Code::kFailedPrecondition,
+      fmt::format("the fragments of {} are still being counted or rebuilt, so the cost is "
+                  "not known: ask again ten seconds later. If the disk is lost in any "
+                  "case, add --accept-loss",
+                  health::counted(led - counted.shards, "shard", "shards")));
+}
+
 }  // namespace
 
 Result<std::string> RecoveryAdmin::on(const api::AcceptLoss& request) const {
@@ -29,8 +51,20 @@ Result<std::string> RecoveryAdmin::on(const api::AcceptLoss& request) const {
 
 Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
-  DRUMLIN_ASSIGN(const Replaced replaced,
+  std::string coded_loss;
+  if (registry.get().coding.changes != 0) {
+    DRUMLIN_ASSIGN(Replaced cost, replacement.replace(lost, request.accept_loss, /*dry_run=*/true));
+    const auto by_counts = loss_by_counts(reports.survey(), registry.get().shards.size());
+    if (cost.loss.empty() && (by_counts.ok() || !request.accept_loss)) {
+      DRUMLIN_ASSIGN(coded_loss, by_counts);
+    }
+    cost.loss = coded_loss;
+    if (!coded_loss.empty() && !request.accept_loss && !request.dry_run)
+      return DiskSurvey{lost, {}, {}}.refuse_loss(cost);
+  }
+  DRUMLIN_ASSIGN(Replaced replaced,
                  replacement.replace(lost, request.accept_loss, request.dry_run));
+  if (replaced.loss.empty()) replaced.loss = coded_loss;
   const uint64_t unreadable = total_unreadable(reports.survey(), replaced.unreadable);
   const boost::json::object out{
       {"shards", replaced.shards},       {"one_copy", replaced.one_copy},

@@ -29,8 +29,8 @@ bool can_change_without(const Facts& facts, NodeId node) {
 }
 
 // A drain needs leaders, a place for each copy, and a source for each large body: it waits for
-// those that only the lost node may have. `replace` must name all nodes that are away.
-std::string next_for_lost_node(const Facts& facts, NodeId node) {
+// those that only the lost node may have.
+bool can_be_drained(const Facts& facts, NodeId node) {
   const placement::Registry& registry = *facts.registry;
   placement::Nodes others = registry.active();
   std::erase_if(others, [&](NodeId each) { return facts.away.contains(each); });
@@ -45,10 +45,18 @@ std::string next_for_lost_node(const Facts& facts, NodeId node) {
       std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
   const bool drain_waits =
       registry.nodes.at(node).state == NodeState::kDraining && facts.bodies_overdue > 0;
-  if (has_majorities && !drain_waits && registry.one_per_host(others).size() >= needed &&
-      can_change_without(facts, node))
-    return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
-                       node.value());
+  return has_majorities && !drain_waits && registry.one_per_host(others).size() >= needed &&
+         can_change_without(facts, node);
+}
+
+std::string drain_and_remove(NodeId node) {
+  return fmt::format("`drumlin admin drain {0}`, and then `drumlin admin remove {0}`",
+                     node.value());
+}
+
+// Where shards lack a majority, `replace` must name all nodes that are away.
+std::string next_for_lost_node(const Facts& facts, NodeId node) {
+  if (can_be_drained(facts, node)) return drain_and_remove(node);
   const std::string replace = fmt::format("`drumlin admin replace {}`", node.value());
   if (facts.away.size() == 1) return replace;
   return fmt::format(
@@ -89,6 +97,21 @@ Finding unfinished_join(const Facts& facts, NodeId node) {
       "none", next};
 }
 
+Finding awaited_disk(const Facts& facts, NodeId node) {
+  const std::string otherwise =
+      can_be_drained(facts, node)
+          ? drain_and_remove(node)
+          : fmt::format(
+                "join another node, then drain and remove this one. If shards stay down, "
+                "repeat `drumlin admin replace {}`",
+                node.value());
+  return {unreachable_text(node) + ", and its disk is retired" + absent_host_text(facts, node),
+          "none while its shards have a majority, but they lack its copies",
+          "start it with an empty data directory, and with --join unless its cluster.nodes names a "
+          "node that runs. If its machine is lost for good: " +
+              otherwise};
+}
+
 void node_unreachable(const Facts& facts, Findings& out) {
   if (!facts.disk_admitted) return;  // the first start is a condition of its own
   for (const NodeId node : facts.away) {
@@ -97,17 +120,17 @@ void node_unreachable(const Facts& facts, Findings& out) {
       out.push_back(unfinished_join(facts, node));
       continue;
     }
+    if (placement::awaits_disk(*facts.registry, node)) {
+      out.push_back(awaited_disk(facts, node));
+      continue;
+    }
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
-    const char* const remedy =
-        placement::awaits_disk(*facts.registry, node)
-            ? "start it with an empty data directory, as its disk is retired. If it will not "
-              "return, or if shards stay down: "
-            : "start it, or open its peer port. Only if its disk is lost for good: ";
     out.push_back({fmt::format("{}{}{}", unreachable_text(node),
                                dead ? ", and has been silent so long that it is emptied" : "",
                                absent_host_text(facts, node)),
                    "none while its shards have a majority, but its copies do not count",
-                   remedy + next_for_lost_node(facts, node)});
+                   "start it, or open its peer port. Only if its disk is lost for good: " +
+                       next_for_lost_node(facts, node)});
   }
 }
 
@@ -286,12 +309,13 @@ void upgrade_pending(const Facts& facts, Findings& out) {
     if (own.below_level) ++below;
     if (!own.migration.empty()) ++migrations[own.migration];
   }
-  if (below > 0) {
+  if (below > 0 && facts.disk_admitted) {
     out.push_back(
         {fmt::format(
              "{} shards wait with the newest features until all their nodes run this release",
              below),
-         "those features are refused", "upgrade the other nodes"});
+         "those features are refused",
+         "upgrade the other nodes, or remove their setting cluster.features"});
   }
   for (const auto& [what, shards] : migrations) {
     out.push_back({fmt::format("{} shards migrate: they {}", shards, what), kClientsNoticeNothing,

@@ -32,11 +32,13 @@ void starting(const Facts& facts, Findings& out) {
                    kNotReady});
     return;
   }
-  out.push_back({facts.waits_for.empty()
-                     ? "first start: asking the other nodes whether this one may join"
-                     : "first start: waiting for " + facts.waits_for,
-                 effect, "start all nodes with equal [cluster] sections, and open their peer ports",
-                 kNotReady});
+  out.push_back(
+      {facts.waits_for.empty() ? "first start: asking the other nodes whether this one may join"
+                               : "first start: waiting for " + facts.waits_for,
+       effect,
+       "start all nodes with equal [cluster] sections, and open their peer ports. If this "
+       "node has run before, its data directory was empty: mount its disk",
+       kNotReady});
 }
 
 // After a restart the node may hold what clients have stored in its new cluster, so it stays ready.
@@ -164,8 +166,9 @@ class Outage {
           nodes_text(needed_), nodes_text(facts_.away), nodes_arguments(facts_.away));
     }
     if (!retired_.empty()) {
-      return fmt::format("`drumlin admin replace {}` was interrupted: repeat it",
-                         nodes_arguments(retired_));
+      return fmt::format(
+          "these are lost for good, but `drumlin admin replace {}` was interrupted: repeat it",
+          nodes_arguments(retired_));
     }
     if (!with_loss_) {
       return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "

@@ -145,8 +145,9 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
   return std::move(*block);
 }
 
-// Reads the store's files without opening it, which would change them. Blocks.
-Status count_contents(BlockingDisk& disk, Survivor& out) {
+// Reads the store's files without opening it, which would change them. Blocks. `was_filled`: the
+// disk came to a running cluster, so it has got each of its shards as a snapshot.
+Status count_contents(BlockingDisk& disk, bool was_filled, Survivor& out) {
   DRUMLIN_ASSIGN(const auto store, kv::DamagedStore::open(disk, salvage::kStoreDirectory));
   const auto value_of = [&](const std::string& key) -> Result<std::string> {
     DRUMLIN_ASSIGN(const auto row, store->get(key));
@@ -155,6 +156,8 @@ Status count_contents(BlockingDisk& disk, Survivor& out) {
   for (uint32_t number = 0; number < out.shards; ++number) {
     DRUMLIN_ASSIGN(const std::string pointer, value_of(shard::Keys(number, 0).meta()));
     const auto installed = shard::decode_installed(pointer);
+    if (was_filled && (!installed.ok() || installed->index == LogIndex()))
+      out.unfilled.push_back(number);
     const shard::Keys keys(number, installed.ok() ? installed->generation : 1);
     const std::string rows = keys.row("");
     DRUMLIN_TRY(store->scan(rows, shard::Keys::after_prefix(rows), [&](const auto& each) {
@@ -193,17 +196,19 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
   DRUMLIN_ASSIGN(const std::vector<std::string> set_aside,
                  salvage::set_aside_stores(runtime.disk().list(salvage::kStoreDirectory)));
   out.rebuilding = !set_aside.empty();
+  bool was_filled = false;
   if (!block.enrollment.empty()) {
     DRUMLIN_ASSIGN(const membership::Enrollment enrollment,
                    membership::Enrollment::decode(block.enrollment));
     out.has_used_coding = enrollment.registry.coding.changes != 0;
+    was_filled = enrollment.registry.nodes.at(block.node).disk != DiskId();
   }
   for (const auto& [node, seen] : block.peers)
     out.others.push_back(node);
   // The counts only inform: a store that cannot be read so may still open.
   const auto files = runtime.disk().list(salvage::kStoreDirectory);
   if (files.ok() && !files->empty())
-    runtime.offload([&] { count_contents(runtime.disk().blocking(), out).ignore(); });
+    runtime.offload([&] { count_contents(runtime.disk().blocking(), was_filled, out).ignore(); });
   return out;
 }
 

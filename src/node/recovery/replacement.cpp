@@ -170,7 +170,8 @@ Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool acc
   DRUMLIN_TRY(check_named(nodes));
   const Registry registry = parts_.registry.get();
   if (!registry.names_disks) return parts_.older.replace(nodes, accept_loss, dry_run);
-  if (!parts_.replicas.admitted())
+  const auto own = registry.nodes.find(parts_.config.id);
+  if (own == registry.nodes.end() || own->second.incarnation != parts_.identity.incarnation)
     return Status(Code::kUnavailable, "this node does not take part yet: ask another node");
   DiskSurvey survey = parts_.disk_views.ask(nodes, placement::nodes_without_disk(registry));
   if (const Status silent = check_silent(registry, survey); !silent.ok()) {

@@ -13,6 +13,7 @@ std::vector<uint64_t> all_nodes(const Services& services) {
   std::vector<uint64_t> out;
   const wal::Superblock& known = services.superblock.get();
   for (const NodeId node : services.cluster.coding().nodes) {
+    // Once the registry names disks, `nodes` lacks such a node already.
     const bool awaits_new_disk = known.retired.contains(node) && !known.peers.contains(node);
     if (!awaits_new_disk) out.push_back(node.value());
   }
