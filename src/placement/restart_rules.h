@@ -5,8 +5,8 @@
 
 namespace drumlin::placement {
 
-// As plan_restart(), but lossless only if the registry agrees. The remaining logs know nothing of an
-// earlier restart whose host has gone on alone, and is lost now.
+// As plan_restart(), but lossless only if the registry agrees. The remaining logs know nothing of
+// an earlier restart whose host has gone on alone, and is lost now.
 Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, uint32_t shard,
                                                     const ShardViews& views,
                                                     const std::vector<NodeId>& hosts, WallTime now);

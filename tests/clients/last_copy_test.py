@@ -152,7 +152,7 @@ class Coded(WithDrives):
         await_coding(self.world, unreadable_bodies=len(SIZES))
 
     def replace_disk_of(self, node: NodeWithDrives) -> None:
-        command = [node.binary, "admin", "replace", str(node.id), "--config", self.first.config]
+        command = [node.binary, "admin", "replace", str(node.id), "--accept-loss", "--config", self.first.config]
 
         def is_replaced() -> bool:
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as replacing:

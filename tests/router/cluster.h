@@ -202,8 +202,7 @@ class Cluster {
         DRUMLIN_TRY(cluster.refuse_chunks);
         return Rope();
       }
-      if (kind == rpc::kUnlock) return Status(Code::kUnsupported, "as an earlier release");
-      return kind == replica::ProposeRequest::kKind.number
+      return kind == replica::ProposeRequest::kKind.number || kind == rpc::kUnlock
                  ? cluster.propose(identity.node, std::move(payload))
                  : cluster.query(identity.node, payload.view());
     }

@@ -7,6 +7,7 @@
 #include "base/search.h"
 #include "placement/disks.h"
 #include "placement/restart_rules.h"
+#include "shard/placement.h"
 
 namespace drumlin::node {
 namespace {

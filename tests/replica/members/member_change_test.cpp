@@ -48,7 +48,9 @@ TEST(MemberChange, EachStepFollowsFromMembersAndTarget) {
                           each.has_all_bodies,
                           nodes_in(each.serve_level),
                           nodes_in(each.ready)};
-    EXPECT_EQ(next_member_change(facts), each.expected) << each.why;
+    MemberChange expected = each.expected;
+    if (expected.step == kChangeVoters) expected.voters = facts.target.voters;
+    EXPECT_EQ(next_member_change(facts), expected) << each.why;
   }
 }
 

@@ -83,17 +83,17 @@ bool same(const GroupMessage& a, const GroupMessage& b) {
 
 TEST(WireGolden, RaftBatch) {
   EXPECT_EQ(to_hex(batch_of({reply()})),
-            "000000000e0000000000000000000100010000005f0000000400000009000200ff000000"
+            "00000000100000000000000000000100010000006f000000040000000b000200ff000000"
             "061300000300000000000000040000000000000000000000000000000000000000000000"
             "020000000000000001000000000000000900000000000000050000000000000000000000"
-            "000000000000000000000000");
+            "00000000000000000000000000000000000000000000000000000000");
   EXPECT_EQ(to_hex(batch_of({append()})),
-            "00000000160000000000000000000100010000005f000000040000000900020007000000"
+            "00000000180000000000000000000100010000006f000000040000000b00020007000000"
             "051000000300000000000000040000000000000002000000000000000100000000000000"
-            "000000000000000000000000000000000000000000000000000000000000000005000000"
-            "370000000000000000000000080000000200010002000000000000000200000000000000"
-            "0d0000002200000003000000000000000100000000000000050000000200000064617461"
-            "00000000");
+            "000000000000000000000000000000000000000000000000000000000000000000000000"
+            "000000000000000000000000050000003700000000000000000000000800000002000100"
+            "020000000000000002000000000000000d00000022000000030000000000000001000000"
+            "0000000005000000020000006461746100000000");
 }
 
 TEST(WireGolden, RaftBatchOfAReleaseWithoutBounds) {
@@ -126,6 +126,24 @@ TEST(WireGolden, AVoteKeepsItsDoubtAndItsWitnesses) {
   EXPECT_TRUE(got.has_whole_term && !got.from_older_peer);
 }
 
+TEST(WireGolden, MessagesKeepTheirDisks) {
+  GroupMessage sent = append();
+  sent.message.from_disk = DiskId(7);
+  sent.message.to_disk = DiskId(uint64_t{1} << 40U);
+  const Message got = batch_in(batch_of({sent}), kFrom, kTo).value().at(0).message;
+  EXPECT_EQ(got.from_disk, sent.message.from_disk);
+  EXPECT_EQ(got.to_disk, sent.message.to_disk);
+  QueryRequest query;
+  query.disk = DiskId(7);
+  EXPECT_EQ(QueryRequest::decode(encode(query)).value().disk, query.disk);
+  SnapshotPart part;
+  part.term = part.index_term = Term(1);
+  part.index = LogIndex(1);
+  part.transfer = 1;
+  part.to_disk = DiskId(7);
+  EXPECT_EQ(SnapshotPart::decode(encode(part)).value().to_disk, part.to_disk);
+}
+
 TEST(WireGolden, Requests) {
   EXPECT_EQ(to_hex(encode(ProposeRequest{7, command(), 1500ms}).joined()),
             "0000000009000000000000000100010007000000dc050000010000007a01000001040000"
@@ -140,11 +158,11 @@ TEST(WireGolden, Requests) {
   query.max_body = 0x1234;
   query.level = 9;
   query.term = Term(3);
-  // Added fields make a struct longer by words that earlier releases skip: two here, one below.
+  // Added fields make a struct longer by words that earlier releases skip: three here, one below.
   EXPECT_EQ(to_hex(encode(query)),
-            "000000000a00000000000000070001000700000007000000050000000000000009000000"
+            "000000000b00000000000000080001000700000007000000050000000000000009000000"
             "00000000dc05000009000000341200000000000003000000000000000000000000000000"
-            "010000002a0000007175657279000000");
+            "0000000000000000010000002a0000007175657279000000");
   QueryReply answer;
   answer.reply = "reply";
   answer.body = Blob("body");
