@@ -128,18 +128,24 @@ void Defects::look_at_files(uint32_t shard) {
   std::set<uint32_t> searched;
   const auto expect = [&](uint64_t node, const drives::FileId& id) {
     const Defect defect{Defect::Kind::kFileMissing, static_cast<uint32_t>(node), 0, id};
-    if (present.contains({node, id})) return;
+    if (present.contains({node, id})) return void(without_source_.erase(defect));
     if (id.is_copy() && searched.insert(defect.node).second)
       oracle_.look_for_rows(defect.node, shard);
     if (oracle_.is_in_rows(defect.node, id)) return;
     note(defect);
-    if (!served.contains(id)) found_[defect].had_no_source = true;
+    if (!served.contains(id) || without_source_.contains(defect))
+      found_[defect].had_no_source = true;
   };
   for (const auto& [number, body] : bodies->live) {
     if (body.size == 0) continue;
     if (!body.coded()) {
       for (const NodeId node : cluster_.raft().members(GroupId(shard)).voters)
         expect(node.value(), {shard, number});
+      for (const NodeId node : cluster_.raft().members(GroupId(shard)).learners) {
+        if (served.contains({shard, number})) break;
+        without_source_.insert(
+            {Defect::Kind::kFileMissing, static_cast<uint32_t>(node.value()), 0, {shard, number}});
+      }
       continue;
     }
     const std::vector<shard::Slot>& slots = bodies->set_of(body).slots;

@@ -5,6 +5,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,6 +69,8 @@ class Defects {
   Duration drives_changed_{};
   std::map<Defect, Age> found_;
   std::map<Defect, Age> before_;  // by the previous look
+  // The copies that a learner has lacked while no running node had them. It may vote later.
+  std::set<Defect> without_source_;
 };
 
 }  // namespace drumlin::sim

@@ -304,6 +304,8 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
                        {{"peer", peer}, {"why", why.message()}});
     return;
   }
+  // A founder's new disk knows only the cluster's first id until it has got the registry.
+  if (!outdated && placement::awaits_disk(registry_, peer)) return;
   runtime_.probe("membership.refused");
   observer_.log.error("membership", "a peer refuses this node",
                       {{"peer", peer}, {"why", why.message()}});

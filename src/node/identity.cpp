@@ -76,12 +76,16 @@ Result<Config> config_from_disk(Runtime& runtime, const Config& given) {
   if (!block) return given;
   const std::string directory = "data directory " + runtime.disk().root();
   Result<Config> config = given;
+  const auto stored = membership::Enrollment::decode(block->enrollment);
+  const bool has_only_founders =
+      block->enrollment.empty() || (stored.ok() && !stored->settings_id.empty());
+  if (given.joins && has_only_founders) {
+    return Status(Code::kFailedPrecondition,
+                  directory + " has the data of a node already: only an empty one can join");
+  }
   if (!block->enrollment.empty()) {
     config = membership::enrolled_config(given, block->node, block->shard_table, block->enrollment);
     if (!config.ok()) return config.status().with_context(directory);
-  } else if (given.joins) {
-    return Status(Code::kFailedPrecondition,
-                  directory + " has the data of a node already: only an empty one can join");
   }
   DRUMLIN_TRY(keep_owner_key(runtime, *config));
   return config;
@@ -129,7 +133,7 @@ Status check_founders_settings(Runtime& runtime, const Config& given, const Conf
                                const wal::Superblock& block) {
   if (block.enrollment.empty()) return {};
   const std::string stored = membership::Enrollment::decode(block.enrollment)->settings_id;
-  if (stored.empty() || given.joins) return {};
+  if (stored.empty()) return {};
   if (membership::planned_table(given).encode() != block.shard_table)
     return refuse_other_nodes(runtime.disk().root());
   if (!block.admitted) return {};
