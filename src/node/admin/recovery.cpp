@@ -1,9 +1,8 @@
 // Lost entries and lost disks.
-#include <fmt/format.h>
-
 #include <boost/json.hpp>
 
 #include "node/admin/admin.h"
+#include "node/recovery/coded_loss.h"
 
 namespace drumlin::node {
 namespace {
@@ -19,26 +18,6 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
   for (size_t shard = 0; shard < by_slots.size(); ++shard)
     (leaders[shard].second == nullptr ? leaderless : led) += by_slots[shard];
   return leaderless + std::max(led, counted.unreadable_bodies);
-}
-
-// The slots do not show fragments that a new disk or drive is still to get back. Only the leaders'
-// counts do. Returns a line for Replaced::loss, or nothing.
-Result<std::string> loss_by_counts(const membership::Survey& survey, size_t shards) {
-  const replica::CodingReport counted = survey.coding();
-  if (counted.unreadable_bodies > 0) {
-    return fmt::format("  - {} too few fragments on the remaining drives\n",
-                       health::counted(counted.unreadable_bodies, "coded body, which has",
-                                       "coded bodies, which have"));
-  }
-  const auto is_led = [](const auto& leader) { return leader.second != nullptr; };
-  const auto led = static_cast<size_t>(std::ranges::count_if(survey.leaders(shards), is_led));
-  if (counted.shards >= led) return std::string();
-  return Status(
-      Code::kFailedPrecondition,
-      fmt::format("the fragments of {} are still being counted or rebuilt, so the cost is "
-                  "not known: ask again ten seconds later. If the disk is lost in any "
-                  "case, add --accept-loss",
-                  health::counted(led - counted.shards, "shard", "shards")));
 }
 
 }  // namespace
