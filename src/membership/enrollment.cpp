@@ -15,7 +15,9 @@ std::string Enrollment::encode() const {
   out.u8(resets_members ? 1 : 0);
   for (const std::string* text : {&secret, &access_key, &secret_key, &region})
     out.bytes(*text);
-  if (!settings_id.empty()) out.bytes(settings_id);
+  if (!settings_id.empty() || !founders.empty()) out.bytes(settings_id);
+  for (const NodeId founder : founders)
+    out.u64(founder.value());
   return bytes;
 }
 
@@ -28,6 +30,8 @@ Result<Enrollment> Enrollment::decode(std::string_view bytes) {
   for (std::string* text : {&out.secret, &out.access_key, &out.secret_key, &out.region})
     *text = in.bytes();
   if (out.registry.names_disks && in.remaining() > 0) out.settings_id = in.bytes();
+  while (in.ok() && in.remaining() > 0 && out.registry.names_disks)
+    out.founders.insert(NodeId(in.u64()));
   if (!in.done()) return Status(Code::kCorrupt, "malformed enrollment");
   return out;
 }

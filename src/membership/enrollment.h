@@ -26,6 +26,9 @@ struct Enrollment {
   // Config::id_of_founders() at the last start, by which the next one notices wrong settings. Empty
   // once the nodes are about to change, as the settings need not describe the cluster then.
   std::string settings_id = {};
+  // Of a cluster whose first registry named disks; empty in older ones. The table of shards does
+  // not tell these, because a founder may have had no replica.
+  placement::Nodes founders = {};
 
   std::string encode() const;
   // kCorrupt, kUnsupported.

@@ -304,7 +304,8 @@ Result<std::string> grant_join(const JoinHost& parts, JoinRequest request, const
                               .secret = config.cluster_secret,
                               .access_key = config.access_key,
                               .secret_key = config.secret_key,
-                              .region = config.region};
+                              .region = config.region,
+                              .founders = parts.registry.enrollment().founders};
   return encode_plain(JoinGrant{id, config.enrolled->founders, enrollment.encode(),
                                 config.first_access_key,
                                 disks_to_pass_on(parts, parts.peer_disks)});

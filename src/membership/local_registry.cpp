@@ -106,6 +106,10 @@ void LocalRegistry::adopt(Registry next) {
     const std::string drawn = runtime_.secure_bytes(32);
     enrollment.secret = hex(drawn);
   }
+  if (get().version == 0 && enrollment.registry.names_disks) {
+    for (const Member& founder : config_.members)
+      enrollment.founders.insert(founder.id);
+  }
   if (get().version == 0 || !enrollment.settings_id.empty())
     enrollment.settings_id = settings_id_of(config_, enrollment);
   store(enrollment);

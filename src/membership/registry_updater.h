@@ -47,6 +47,7 @@ class RegistryUpdater {
 
   // As LocalRegistry's.
   const placement::Registry& get() const { return parts_.copy.get(); }
+  const Enrollment& enrollment() const { return parts_.copy.enrollment(); }
   const placement::ShardTable& table() const { return parts_.copy.table(); }
 
   // Changes the original, and spreads the result. `edit` may be called several times, and must not

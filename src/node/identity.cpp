@@ -57,6 +57,8 @@ std::vector<rpc::ClusterId> other_cluster_ids(const Config& given, const Config&
   std::vector<Member> founders = given.members;
   if (founders.size() < 2) {
     std::set<NodeId> ids;
+    if (config.enrolled)
+      ids = membership::Enrollment::decode(config.enrolled->enrollment).value().founders;
     for (const std::vector<NodeId>& replicas : membership::planned_table(config).replicas)
       ids.insert(replicas.begin(), replicas.end());
     founders.clear();

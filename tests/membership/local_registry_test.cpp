@@ -55,6 +55,17 @@ TEST_F(LocalRegistryTest, RefusesBytesThatDoNotFitTheCluster) {
   EXPECT_TRUE(events.empty());
 }
 
+TEST_F(LocalRegistryTest, RemembersAlsoTheFoundersThatHadNoReplica) {
+  Config given = node::test::cluster(4);
+  given.shards = 1;
+  open(given);
+  placement::Registry first = at(1);
+  first.names_disks = true;
+  world.run([&] { copy->adopt(first); });
+  EXPECT_EQ(Enrollment::decode(copy->enrollment().encode())->founders,
+            (placement::Nodes{NodeId(1), NodeId(2), NodeId(3), NodeId(4)}));
+}
+
 TEST_F(LocalRegistryTest, ASingleNodeDrawsASecretWithItsFirstRegistry) {
   open(node::test::single());
   EXPECT_TRUE(copy->has_sole_copies());
