@@ -21,6 +21,12 @@ Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, ui
   return restart;
 }
 
+Nodes removed_voters(const Registry& registry, Nodes voters, const Nodes& outgoing) {
+  voters.insert(outgoing.begin(), outgoing.end());
+  std::erase_if(voters, [&](NodeId node) { return !registry.was_removed(node); });
+  return voters;
+}
+
 bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound) {
   const auto holds = [&](NodeId node) { return record.holders.contains(node); };
   return std::ranges::any_of(lost, holds) && std::ranges::any_of(unsound, holds);

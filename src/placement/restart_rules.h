@@ -11,6 +11,10 @@ Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, ui
                                                     const ShardViews& views,
                                                     const std::vector<NodeId>& hosts, WallTime now);
 
+// Those of a log's voters that have left the cluster. A log names such nodes again if it has lost
+// the entries that removed them. An election that needs them never ends, so only a restart helps.
+Nodes removed_voters(const Registry& registry, Nodes voters, const Nodes& outgoing);
+
 // Whether a shard without a leader may elect none before the `lost` disks are retired, because a
 // full election waits for them. `unsound`: the remaining nodes without a complete replica.
 bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound);

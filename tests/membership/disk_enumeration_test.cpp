@@ -98,6 +98,14 @@ TEST(DiskEnumeration, AFullElectionOfTheCatalogueWaitsForALostLearner) {
   search_disks(1, "12", kThisShard, {.torn_tails = 1}, kOldMachines);
 }
 
+TEST(DiskEnumeration, ATornTailUndoesTheRemovalOfAVoterThatHasLeft) {
+  for (const DiskCase::Catalogue catalogue : {kIntact, kThisShard}) {
+    const Faults torn{.wipes = 0, .torn_tails = 1};
+    EXPECT_GT(search_disks(2, "1", catalogue, torn, kNoFreedom).accepted_losses, 0U);
+    search_disks(3, "12", catalogue, torn, kNoFreedom);
+  }
+}
+
 TEST(DiskEnumeration, DISABLED_ThreeDisksInTwoTerms) {
   search_disks(3, "123", kThisShard, {.last_term = 2}, kAllFreedoms);
 }

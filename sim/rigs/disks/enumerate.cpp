@@ -175,9 +175,9 @@ class DiskEnumeration {
   void tear(const SmallCluster& cluster, size_t machine) {
     const Log& log = cluster.core(machine).log();
     for (LogIndex kept = log.start(); kept <= log.last_index(); ++kept) {
-      attempt(cluster.name(machine) + " has a torn tail after " + kept.to_string(), [&](State& s) {
+      always(cluster.name(machine) + " has a torn tail after " + kept.to_string(), [&](State& s) {
         --s.torn_tails;
-        return s.cluster.tear(machine, kept);
+        s.cluster.tear(machine, kept);
       });
     }
   }

@@ -301,16 +301,11 @@ void SmallCluster::crash(size_t machine) {
   reopen(machine, core(machine).last_index(), Damage(core(machine).damage()));
 }
 
-bool SmallCluster::tear(size_t machine, LogIndex last_kept) {
-  const Nodes& holders = remaining(/*with_stored=*/true).newest->registry.shards[0].holders;
-  for (const NodeId id : core(machine).members_at(last_kept).all()) {
-    if (!holders.contains(id) && !case_->target.all().contains(id)) return false;
-  }
+void SmallCluster::tear(size_t machine, LogIndex last_kept) {
   Machine& own = edit(machine);
   for (LogIndex i = last_kept + 1; i <= own.core.last_index(); ++i)
     own.torn.emplace_back(own.core.log().term_at(i), i);
   reopen(machine, last_kept, {1, LossKind::kPossible, {}, {}});
-  return true;
 }
 
 // On a copy, so that it changes nothing.

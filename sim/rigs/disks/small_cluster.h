@@ -51,8 +51,7 @@ class SmallCluster {
   void propose(size_t leader);
   void change_members(size_t leader);  // as replica::Mover
   void crash(size_t machine);
-  // False: that would undo the removal of a voter whose node may have left the cluster.
-  bool tear(size_t machine, LogIndex last_kept);
+  void tear(size_t machine, LogIndex last_kept);
   // Throws Violation if the leader confirms a read with a wrong disk, or a stale one.
   void check_reads(size_t leader) const;
 
@@ -63,7 +62,8 @@ class SmallCluster {
   bool refresh(size_t machine);  // from shard 0, if that is another shard
   // `node`: of kNewDisk and kRemove. `leader`: of the shard, for kEndMove or if it is shard 0.
   bool do_chore(Chore chore, NodeId node, std::optional<size_t> leader);
-  // The two steps of `drumlin admin replace`. The first gives these machines up.
+  // The two steps of `drumlin admin replace`. The first gives these machines up. The second is also
+  // `drumlin admin recover` of a log that names a removed voter.
   bool retire(const Machines& lost);
   Restart restart_shard();
   // These machines are lost too, and all lost ones silent from now on. Throws Violation unless
@@ -167,6 +167,7 @@ class SmallCluster {
   placement::ReplicaView view_of(size_t machine) const;
   std::optional<placement::ShardRestart> plan(const Remaining& left) const;
   bool retire_lost();
+  bool names_removed_voter(const Remaining& left) const;
   void carry_out(const placement::ShardRestart& restart, size_t host, const Machines& left);
   std::optional<size_t> find_leader(const Machines& among);
   bool restore_members(size_t leader, const Machines& among);

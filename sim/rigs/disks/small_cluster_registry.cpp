@@ -294,11 +294,20 @@ bool SmallCluster::retire(const Machines& lost) {
   return done;
 }
 
+bool SmallCluster::names_removed_voter(const Remaining& left) const {
+  return std::ranges::any_of(left.machines, [&](size_t machine) {
+    const Membership& members = core(machine).members();
+    return !placement::removed_voters(left.newest->registry, members.voters, members.outgoing)
+                .empty();
+  });
+}
+
 // The operator accepts the loss if, and only if, the plan is not lossless.
 SmallCluster::Restart SmallCluster::restart_shard() {
   const Remaining left = remaining(/*with_stored=*/true);
-  const bool has_retired = std::ranges::any_of(machines_, &Machine::lost);
-  if (!has_retired || left.machines.empty() || !lost_nodes(*left.newest).empty())
+  const bool has_cause =
+      std::ranges::any_of(machines_, &Machine::lost) || names_removed_voter(left);
+  if (!has_cause || left.machines.empty() || !lost_nodes(*left.newest).empty())
     return Restart::kNone;
   const std::optional<placement::ShardRestart> restart = plan(left);
   if (!restart) return Restart::kNone;

@@ -88,7 +88,7 @@ int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flag
   const auto answer =
       ask_json(runtime, with_long_timeout(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
-  const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and "));
+  const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and node "));
   print_cost(*answer, names, flags.dry_run);
   if (flags.dry_run) {
     fmt::print("Nothing was changed.\n");

@@ -5,6 +5,7 @@
 
 #include "node/health/rules.h"
 #include "placement/disks.h"
+#include "placement/restart_rules.h"
 #include "raft/quorum.h"
 
 namespace drumlin::node::health {
@@ -135,6 +136,11 @@ class Outage {
     needed_.insert(absent.begin(), absent.end());
     retired_.merge(missed_disks(facts_, shard));
     all_lack_majority_ = all_lack_majority_ && lacking > 0;
+    const raft::Membership members = members_of(facts_, shard);
+    if (removed_.empty()) {
+      removed_ = placement::removed_voters(*facts_.registry, members.voters, members.outgoing);
+      with_removed_ = shard;
+    }
     const auto own = facts_.replicas.find(shard);
     if (own == facts_.replicas.end() || own->second.loss.empty()) return;
     if (!with_loss_) with_loss_ = shard;
@@ -151,6 +157,7 @@ class Outage {
                          nodes_text(needed_));
     }
     if (!retired_.empty()) return "the former disks of " + nodes_text(retired_) + " were needed";
+    if (!removed_.empty()) return "a log still names the removed " + nodes_text(removed_);
     if (with_loss_) return "replicas have lost entries";
     return shards_ == 1 ? "it elects a leader" : "they elect leaders";
   }
@@ -170,6 +177,12 @@ class Outage {
           "these are lost for good, but `drumlin admin replace {}` was interrupted: repeat it",
           nodes_arguments(retired_));
     }
+    if (!removed_.empty()) {
+      return fmt::format(
+          "wait a minute, as other replicas may know of the removal. If this lasts, `drumlin admin "
+          "recover --shard {}` on this node says what going on without these voters costs",
+          with_removed_);
+    }
     if (!with_loss_) {
       return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "
              "other nodes lack";
@@ -187,6 +200,8 @@ class Outage {
   size_t shards_ = 0;
   placement::Nodes needed_;
   placement::Nodes retired_;
+  placement::Nodes removed_;  // that the shard `with_removed_` counts as voters
+  uint32_t with_removed_ = 0;
   bool one_is_enough_ = true;
   bool all_lack_majority_ = true;
   std::optional<uint32_t> with_loss_;

@@ -61,9 +61,7 @@ size_t count_stateless(const Registry& registry, const DiskSurvey& survey,
   for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
     const placement::Nodes& holders = registry.shards[shard].holders;
     const auto holds = [&](NodeId node) { return holders.contains(node); };
-    const bool is_restarted =
-        std::ranges::count(plan.restarts, shard, &placement::ShardRestart::shard) > 0;
-    if (plan.sources[shard] == NodeId() && !is_restarted &&
+    if (plan.sources[shard] == NodeId() && !plan.restarts_shard(shard) &&
         std::ranges::any_of(survey.named, holds))
       ++out;
   }

@@ -226,7 +226,7 @@ Status ShardRecovery::find_catalogue(const Plan& plan, Remains& remains) {
 
 Result<std::string> ShardRecovery::find_own_key(const Plan& plan) {
   const uint32_t number = shard::shard_of_own_key(parts_.config.shards);
-  if (std::ranges::count(plan.restarts, number, &ShardRestart::shard) == 0) return std::string();
+  if (!plan.restarts_shard(number)) return std::string();
   for (const NodeId node : plan.remaining) {
     DRUMLIN_ASSIGN(const std::string bytes, ask(node, {Step::kCatalogue}));
     if (bytes.empty()) continue;
@@ -353,7 +353,7 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
     if (parts_.peer_disks.awaits_new_disk(member.id)) lost.insert(member.id);
   }
   DRUMLIN_ASSIGN(const Plan planned, plan(lost));
-  if (std::ranges::count(planned.restarts, number, &ShardRestart::shard) == 0) {
+  if (!planned.restarts_shard(number)) {
     return Status(Code::kUnavailable,
                   planned.sources[number] == NodeId()
                       ? fmt::format("no replica of shard {} has a state: stop its nodes, and run "
@@ -363,6 +363,11 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
                                     "majority: run this on those that name the shard",
                                     number));
   }
+  return restart_with_loss(number, planned, dry_run);
+}
+
+Result<std::string> ShardRecovery::restart_with_loss(uint32_t number, const Plan& planned,
+                                                     bool dry_run) {
   DRUMLIN_ASSIGN(const std::string cost, cost_of(planned));
   if (!dry_run) DRUMLIN_TRY(carry_out(planned));
   return fmt::format("Shard {} has lost its majority. Going on loses:\n{}", number, cost);
@@ -372,7 +377,16 @@ Result<std::string> ShardRecovery::accept_loss(uint32_t number, bool dry_run) {
   replica::Group* const group = parts_.replicas.group(number);
   if (group == nullptr || !(group->life().held() || group->life().set_aside()))
     return Status(Code::kNotFound, fmt::format("this node holds no shard {}", number));
-  if (!group->life().set_aside() && group->core().damage().mark == 0) {
+  const bool has_loss = group->life().set_aside() || group->core().damage().mark != 0;
+  const raft::Membership& members = group->core().members();
+  if (!group->life().set_aside() &&
+      !placement::removed_voters(parts_.registry.get(), members.voters, members.outgoing).empty()) {
+    const Result<Plan> planned = plan({});
+    if (planned.ok() && planned->restarts_shard(number))
+      return restart_with_loss(number, *planned, dry_run);
+    if (!has_loss) DRUMLIN_TRY(planned.status());
+  }
+  if (!has_loss) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("shard {} has lost nothing on this node", number));
   }

@@ -12,6 +12,7 @@
 // repeated after any interruption, on any node.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -79,6 +80,9 @@ class ShardRecovery {
     bool fenced = true;
 
     bool restarts_catalogue() const { return !restarts.empty() && restarts.front().shard == 0; }
+    bool restarts_shard(uint32_t number) const {
+      return std::ranges::count(restarts, number, &placement::ShardRestart::shard) > 0;
+    }
   };
   // Changes nothing. kUnavailable: a node that is not `lost` does not answer. kUnsupported: one
   // does not serve the feature level. kFailedPrecondition: as placement::plan_restart().
@@ -94,7 +98,8 @@ class ShardRecovery {
   Status carry_out(const Plan& plan);
 
   // `drumlin admin recover`: lets the shard go on without what this node's replica has lost, or
-  // gives up a copy that is set aside. Returns what that costs; `dry_run` changes nothing.
+  // without voters that have left the cluster, or gives up a copy that is set aside. Returns what
+  // that costs; `dry_run` changes nothing.
   // kNotFound: this node has no such replica. kFailedPrecondition: it has lost nothing.
   Result<std::string> accept_loss(uint32_t number, bool dry_run);
 
@@ -113,6 +118,7 @@ class ShardRecovery {
   Result<std::string> give_up_copy(uint32_t number, const placement::ShardViews& views,
                                    bool dry_run);
   Result<std::string> restart_without_copy(uint32_t number, bool dry_run);
+  Result<std::string> restart_with_loss(uint32_t number, const Plan& planned, bool dry_run);
 
   const Parts parts_;
 };

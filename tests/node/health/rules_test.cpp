@@ -397,6 +397,15 @@ TEST(HealthRules, AnOutageNamesAVoterThatTheRegistryDoesNotKnowYet) {
   EXPECT_PRED2(says, node.condition("catalogue_down").next, "admin replace 6`");
 }
 
+TEST(HealthRules, AnOutageAdvisesARecoveryIfALogNamesARemovedVoter) {
+  WellNode node(3, 1);
+  node.stop_shard(0);
+  node.registry.last_id = NodeId(4);
+  node.facts.replicas[0].members = {{NodeId(1), NodeId(4)}, {}, {}};
+  EXPECT_PRED2(says, node.condition("catalogue_down").cause, "the removed node 4");
+  EXPECT_PRED2(says, node.condition("catalogue_down").next, "admin recover --shard 0`");
+}
+
 TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"damaged":2,"mended":2,"wrong":"","damaged_objects":[],"orphaned_bodies":3})", ""},
