@@ -56,6 +56,7 @@ bool HistoryClients::is_judged(uint32_t node, const Fleet::DiskPtr& disk) const 
 }
 
 void HistoryClients::note_service(uint32_t node) {
+  if (cluster_.takes_part(node)) fleet_.inserted(node)->took_part = true;
   if (std::exchange(fleet_.inserted(node)->served, true)) return;
   cluster_.verdict().evaluated("admission");
   if (!fleet_.misses_a_disk(node)) return;

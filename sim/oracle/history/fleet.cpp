@@ -23,7 +23,7 @@ Fleet::Fleet(World& world, const Plan& plan, Cluster& cluster)
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
     Place& place = places_[node];
     place.inserted = place.current = place.observed = std::make_shared<FleetDisk>();
-    place.current->expected = place.current->served = true;
+    place.current->expected = place.current->served = place.current->took_part = true;
     start(node);
   }
   cluster.expect_restarts();
@@ -42,6 +42,12 @@ NodeNumbers Fleet::members() const {
     if (place.current && place.current->served && !place.current->leaving) out.insert(node);
   }
   return out;
+}
+
+bool Fleet::is_last_member(uint32_t node) const {
+  NodeNumbers others = members();
+  return others.erase(node) > 0 &&
+         std::ranges::none_of(others, [this](uint32_t other) { return current(other)->took_part; });
 }
 
 std::vector<uint32_t> Fleet::contacts() const {

@@ -18,10 +18,11 @@ namespace drumlin::sim {
 using NodeNumbers = std::set<uint32_t>;
 
 struct FleetDisk {
-  bool expected = false;  // it is its node's first disk, or the first after a `replace`
-  bool served = false;    // a client has had an answer through it
-  bool leaving = false;   // its node may have been removed
-  bool given_up = false;  // its node was removed, or named in a `replace`
+  bool expected = false;   // it is its node's first disk, or the first after a `replace`
+  bool served = false;     // a client has had an answer through it
+  bool took_part = false;  // at such an answer. A disk that is not admitted yet passes reads on too
+  bool leaving = false;    // its node may have been removed
+  bool given_up = false;   // its node was removed, or named in a `replace`
   // It was given up before a loss was accepted. Such disks may have a majority among themselves,
   // and cannot know that the cluster has gone on without them.
   bool split_off = false;
@@ -46,7 +47,8 @@ class Fleet {
   NodeNumbers members() const;
   // Those of them that run on that disk. Nodes that are cut off count only if there are no others.
   std::vector<uint32_t> contacts() const;
-  bool is_last_member(uint32_t node) const { return members() == NodeNumbers{node}; }
+  // Whether no other member has taken part, so that nothing of the cluster would be left.
+  bool is_last_member(uint32_t node) const;
   bool is_cut_off(uint32_t node) const { return places_.at(node).side != 0; }
   bool is_throttled() const { return catch_up_bytes_per_s_ != 0; }
   // Whether it has lost a disk that the operator has not given up.
