@@ -438,6 +438,19 @@ TEST(PeerDisks, WhoeverIsToldThatAllHaveRecordedItDecidesWhenItJoins) {
   EXPECT_EQ(boot.admitted, 1);
 }
 
+TEST(PeerDisks, AFreshDiskThatHasMetARetiredMachineStillAcceptsOneWithARegistry) {
+  Boot(cluster(3)).run([](PeerDisks& m) {
+    EXPECT_TRUE(admit(m, peer(2, 0xaa)).ok());
+    rpc::PeerIdentity successor = peer(2, 0xbb);
+    EXPECT_TRUE(admit(m, successor).is(Code::kRefused));
+    successor.standing = {rpc::Standing::Disk::kMember, 7};
+    EXPECT_TRUE(admit(m, successor).ok());
+    m.recorded_by(NodeId(2));
+    m.recorded_by(NodeId(3));
+    EXPECT_FALSE(m.admitted());
+  });
+}
+
 TEST(PeerDisks, ConcurrentFirstMeetingsRecordOneDisk) {
   Boot boot(cluster(3));
   boot.run([&](PeerDisks& m) {

@@ -12,6 +12,9 @@ namespace drumlin::membership {
 
 rpc::Judgement PeerDisks::judge_by_records(const rpc::PeerIdentity& peer) const {
   if (was_removed(peer.node)) return refuse_removed(peer.node);
+  // A fresh disk may have met a retired machine first. Only a registry can tell it which is right,
+  // and it takes no part before it has one (awaits_registry()).
+  if (!admitted() && peer.standing.registry != 0) return {};
   const auto known = seen_.find(peer.node);
   if (known == seen_.end() || known->second.incarnation == peer.incarnation) return {};
   return refuse_other_disk(config_.id, peer.node, known->second.incarnation, peer.incarnation);
