@@ -105,6 +105,7 @@ TEST(NatsAcknowledgements, OnlyAStreamsReceiptCounts) {
   const std::pair<const char*, Code> cases[] = {
       {R"({"stream":"S","seq":1})", Code::kOk},
       {R"({"stream":"S","seq":1,"duplicate":true})", Code::kOk},
+      {R"({"stream":"S","seq":0,"duplicate":true})", Code::kUnavailable},
       {R"({"error":{"err_code":10054},"stream":"S","seq":0})", Code::kRefused},
       {R"({"error":{"err_code":10077},"stream":"S","seq":0})", Code::kUnavailable},
       {R"({"stream":"S"})", Code::kUnavailable},

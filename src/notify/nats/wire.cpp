@@ -113,7 +113,13 @@ Status check_acknowledgement(const Operation& answer) {
     return {concerns_message ? Code::kRefused : Code::kUnavailable,
             "JetStream answers " + json::serialize((*error)["description"]).substr(0, 200)};
   }
-  if (fields.contains("stream") && fields.contains("seq")) return {};
+  if (fields.contains("stream") && fields.contains("seq")) {
+    // A replicated stream remembers the id of a message before it stores it, also if it then fails.
+    if (fields["seq"] != 0) return {};
+    return {Code::kUnavailable,
+            "JetStream calls the message a duplicate, but has not stored it: it is sent again "
+            "until the stream's duplicate window has passed"};
+  }
   return {Code::kUnavailable,
           "a subscriber has answered instead of JetStream: choose a subject "
           "that only a stream takes"};
