@@ -170,6 +170,56 @@ Tally tally_with_retired(std::string_view answers) {
   return votes.tally(members);
 }
 
+TEST_F(RaftDisks, AFullElectionAlsoPassesOverARetiredVoterOfTheOutgoingHalf) {
+  const NodeId retired(3);
+  const Membership joint{{kFirstNode, kSecondNode}, {kFirstNode, kSecondNode, retired}, {}};
+  const auto with_torn_tail = [&](NodeId self) {
+    Raft::Config config;
+    config.self = self;
+    config.voters = {kFirstNode};
+    config.is_retired = [retired](NodeId node, DiskId /*disk*/) { return node == retired; };
+    Log log(SIZE_MAX);
+    log.append({Term(1), LogIndex(1), EntryKind::kMembership, Blob(joint.encode())});
+    return Raft(std::move(config), {Term(1), {}}, std::move(log), LogIndex(1),
+                {1, LossKind::kPossible, {}, {}});
+  };
+  Raft one = with_torn_tail(kFirstNode);
+  Raft two = with_torn_tail(kSecondNode);
+  for (int tick = 0; tick < 500 && one.role() != Role::kLeader; ++tick) {
+    one.tick();
+    while (one.has_output() || two.has_output()) {
+      for (Message& message : said_by(one)) {
+        if (message.to != retired) two.step(std::move(message));
+      }
+      for (Message& message : said_by(two))
+        one.step(std::move(message));
+    }
+  }
+  EXPECT_EQ(one.role(), Role::kLeader);
+}
+
+TEST_F(RaftDisks, AFormerLeaderDoesNotMeetTheBoundOfALaterTerm) {
+  Raft::Config config;
+  config.self = kSecondNode;
+  config.voters = {kFirstNode, kSecondNode, NodeId(3)};
+  Raft damaged(std::move(config), {Term(2), {}}, Log(SIZE_MAX), LogIndex(),
+               {1, LossKind::kCertain, {}, {}});
+  Message request;
+  request.type = MessageType::kVote;
+  request.from = kFirstNode;
+  request.to = kSecondNode;
+  request.index = LogIndex(5);
+  request.has_whole_term = true;
+  for (const uint64_t led : {1U, 2U}) {
+    request.term = Term(2 + led);
+    request.log_term = Term(led);
+    damaged.step(request);
+    const std::vector<Message> said = said_by(damaged);
+    ASSERT_EQ(said.size(), 1U);
+    EXPECT_EQ(said[0].mark != 0, led == 1) << "it may have lost entries of term 2";
+  }
+}
+
 TEST_F(RaftDisks, AFullElectionPassesOverRetiredVotersIfTheOthersAreAMajority) {
   const std::vector<std::pair<const char*, Tally>> ballots = {
       {"yyr", Tally::kWon},       {"y-r", Tally::kPending},     {"ynr", Tally::kLost},
