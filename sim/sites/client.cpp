@@ -57,6 +57,10 @@ SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
     pair_.verdict().safety("internal_error", fmt::format("{} {} at {} was answered with {}", method,
                                                          target, node.host, response->body));
   }
+  // Such an answer is judged as that of a primary: it has all that this site has acknowledged.
+  const auto moment = parse_rfc3339(response->head.headers.get("x-drumlin-as-of"));
+  if (moment && pair_.was_fenced_at(site, *moment))
+    response->head.headers.remove("x-drumlin-as-of");
   return {response->head.status, std::move(response->body), std::move(response->head.headers)};
 }
 

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/utc.h"
 #include "node/parts.h"
 #include "replica/chunks/census.h"
+#include "router/site_gate.h"
 #include "shard/check_rows.h"
 #include "sim/check/stored_bodies.h"
 #include "sim/cluster/cluster.h"
@@ -109,6 +111,14 @@ node::Node* SitePair::serving(Place place) const {
 
 SitePair::Place SitePair::place_of(uint32_t machine) {
   return {machine / kMachinesPerSite, machine % kMachinesPerSite};
+}
+
+void SitePair::note_fenced_read(Place place) {
+  const shard::SiteView& site = member(place).node->parts().router->site().known();
+  verdict_.evaluated("chains");
+  if (site.record.role != shard::SiteRole::kFenced)
+    verdict_.safety("chains", address_at(place) + " answers as a fenced site, but is none");
+  fenced_moments_.emplace(place.site, parse_rfc3339(rfc3339(site.moment.time)).value());
 }
 
 void SitePair::install(Place place) {

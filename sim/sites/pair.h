@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,12 @@ class SitePair {
   // Of the machine with this number.
   static Place place_of(uint32_t machine);
 
+  // A fenced site names the moment of the promotion, but shows its own later writes too.
+  void note_fenced_read(Place place);
+  bool was_fenced_at(uint32_t site, WallTime moment) const {
+    return fenced_moments_.contains({site, moment});
+  }
+
   // No effect beyond kMaxNodesOfSite, or while the last one has not joined.
   void add_node(uint32_t site);
   void strike(NodeFault fault, Place place, Duration length);
@@ -100,6 +107,7 @@ class SitePair {
   std::array<std::vector<std::unique_ptr<Member>>, 2> sites_;
   uint64_t heals_ = 0;  // the end of an earlier fault has no effect
   Duration largest_skew_{};
+  std::set<std::pair<uint32_t, WallTime>> fenced_moments_;  // as precise as a header
 };
 
 }  // namespace drumlin::sim

@@ -323,6 +323,7 @@ class SitesHarness {
 
   void reached(uint32_t machine, std::string_view probe) {
     if (probe.starts_with("never.")) verdict_.safety("never", std::string(probe));
+    if (probe == "site.fenced_read") pair_.note_fenced_read(SitePair::place_of(machine));
     const auto aimed = std::ranges::find(aims_, probe, &Aim::probe);
     if (aimed == aims_.end() || aimed->skip-- > 0) return;
     world_->at(world_->now(),

@@ -217,6 +217,8 @@ constexpr Route kRoutes[] = {
      with<change_remote, store::ChangeRemote::Task::kResume>, "", kStrict | kKeepsAnswer},
     {"POST", "/v1/remotes/{name}/check", kMayChangeRemotes,
      with<change_remote, store::ChangeRemote::Task::kCheck>, "", kStrict | kKeepsAnswer},
+    {"GET", "/v1/remotes/{name}/unused", kMayChangeRemotes, list_unused_objects, "folder after",
+     kStrict},
     {"GET", "/v1/undelivered", {"admin:ManageEvents"},
      with<handle_undelivered, Undelivered::Task::kList>, "bucket after", kStrict},
     {"POST", "/v1/undelivered", {"admin:ManageEvents"},

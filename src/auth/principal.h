@@ -49,6 +49,7 @@ struct Principal {
   std::string account_id = {};  // the setting auth.account_id
   std::string path = {};        // such as "staff/"; empty: none
   bool shares_arn = false;      // "user/TENANT/NAME" also names a default user, by its path
+  uint64_t table_version = 0;   // of the table of users that it was made from; 0: of none
 
   static Principal root() { return {Kind::kRoot, 0, "drumlin"}; }
   static Principal anonymous() { return {Kind::kAnonymous, kNobodysUser, "anonymous"}; }

@@ -58,6 +58,7 @@ enum class Reason : unsigned char {
   kPortInUse,            // kAlreadyExists: a port of the node is taken
   kDriveAway,            // kUnavailable: a drive that may have the file cannot be asked
   kTooFewFragments,      // kUnavailable, kCorrupt: a body is unreadable; clients may see why
+  kDeletesPending,       // kFailedPrecondition: an empty bucket has deletes to replicate
 };
 
 // Only the test for success is inline. Thousands of places make, copy and destroy a Status, and

@@ -232,6 +232,7 @@ void Node::Parts::build_views() {
       runtime, observer, configured.tracing,
       tracing::Resource{config.id.value(), std::string(hooks.version)});
   build(slow_requests, *tracer);
+  build(unreadable, *replicas, *remotes);
 }
 
 void Node::Parts::store_enrollment(const membership::Enrollment& next) {
@@ -349,9 +350,12 @@ void Node::Parts::start() {
   rotation->start();
   if (configured.key_server)
     runtime.spawn("transit token", [this] { configured.key_server->watch_token(failed); });
-  remotes->start();
+  site::Settings of_site = site_settings(self, hooks, configured);
+  of_site.find_unreadable = [this] { return unreadable->find(); };
   site = std::make_unique<site::Site>(runtime, observer, router::Origin{config.id, identity.boot},
-                                      *router, *replicas, site_settings(self, hooks, configured));
+                                      *router, *replicas, std::move(of_site));
+  services->from_other_site = std::bind_front(&router::OtherSite::read_body, &site->other_site());
+  remotes->start(site->other_site());
   site->start();
   build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
         *monitor, [this] { return fronts->s3_requests(); });

@@ -13,6 +13,7 @@
 #include "membership/join.h"
 #include "node/admin/admin.h"
 #include "node/frontends.h"
+#include "node/health/unreadable_objects.h"
 #include "node/peer_set.h"
 #include "node/secrets/rotation.h"
 #include "remote/remotes.h"
@@ -80,6 +81,7 @@ struct Node::Parts {
   std::unique_ptr<ShardLogs> shard_logs;
   std::unique_ptr<tracing::Tracer> tracer;
   std::unique_ptr<SlowRequests> slow_requests;
+  std::unique_ptr<health::UnreadableObjects> unreadable;
   std::unique_ptr<site::Site> site;
   std::unique_ptr<Gauges> gauges;
   std::unique_ptr<Admin> admin;

@@ -8,7 +8,8 @@
 #include "base/search.h"
 #include "base/text/text.h"
 #include "remote/survey.h"
-#include "remote/tier_steps.h"
+#include "remote/tiers/tier_steps.h"
+#include "router/site_gate.h"
 #include "xml/element.h"
 
 namespace drumlin::remote {
@@ -118,31 +119,43 @@ Status store_record(Context& c, const shard::Remote& remote, std::optional<uint6
   return {Code::kAborted, "the remote was changed meanwhile: try again"};
 }
 
-// Those that the tier stores, or that wait for it.
-Result<uint64_t> count_bodies(Context& c, const TierReader& reader, const std::string& tier) {
-  const store::RemoteListing states = survey(c, reader);
-  if (!states.complete)
-    return Status(Code::kUnavailable, "not all shards say what the tier stores");
-  uint64_t out = 0;
-  for (const store::RemoteState& state : states.each) {
-    if (state.remote.name == tier) out = std::max({out, state.usage.bodies, state.usage.waiting});
-  }
-  return out;
+std::string objects_in_words(const router::TierCensus& census) {
+  std::vector<std::string> names;
+  for (const std::string& owner : census.owners)
+    names.push_back(observe::json_safe(owner));
+  const std::string count = fmt::format("{} objects or parts", census.bodies);
+  return names.empty() ? count : fmt::format("{} (such as {})", count, join(names, ", "));
+}
+
+Result<router::TierCensus> own_census(Context& c, const std::string& tier) {
+  return router::take_census(c.runtime, c.router.shards(), tier, c.deadline());
+}
+
+// The standby has objects of its own in the tier, and may not have moved them yet.
+Result<std::optional<router::TierCensus>> census_of_standby(Context& c, const std::string& tier) {
+  auto census = c.other_site->standby_in_tier(tier);
+  if (census.ok()) return census;
+  return cannot(fmt::format(
+      "the standby may still need the tier, and cannot tell ({}). Wait until it has caught up. If "
+      "it is gone for good, run `drumlin admin site detach`",
+      census.status().message()));
 }
 
 // What is moved after the operator has copied the tier's objects would be only on the old server.
-Status check_new_address(Context& c, const TierReader& reader, const shard::Remote& remote,
-                         const shard::Remote& old) {
-  if (old.kind != Kind::kTier || old.paused || remote.urls == old.urls) return {};
-  const Result<uint64_t> bodies = count_bodies(c, reader, old.name);
-  if (bodies.ok() && *bodies == 0) return {};
+Status check_new_address(Context& c, const shard::Remote& remote, const shard::Remote& old) {
+  if (old.kind != Kind::kTier || remote.urls == old.urls) return {};
+  // Its answer proves that it has got the pause, too.
+  DRUMLIN_ASSIGN(const auto standby, census_of_standby(c, old.name));
+  if (old.paused) return {};
+  const auto own = own_census(c, old.name);
+  if (own.ok() && own->bodies == 0 && (!standby || standby->bodies == 0)) return {};
   return cannot(fmt::format(
       "the tier is not paused, so its newest objects may be only at the present address: run "
       "\"drumlin admin tier pause {}\", copy them, set the address, and resume",
       old.name));
 }
 
-Status check_unused(Context& c, const TierReader& reader, const shard::Remote& remote) {
+Status check_unused(Context& c, const shard::Remote& remote) {
   store::ListBuckets list;
   for (bool more = true; more;) {
     DRUMLIN_ASSIGN(const auto page, c.ask(list));
@@ -155,10 +168,16 @@ Status check_unused(Context& c, const TierReader& reader, const shard::Remote& r
     more = page.truncated;
   }
   if (remote.kind != Kind::kTier) return {};
-  DRUMLIN_ASSIGN(const uint64_t bodies, count_bodies(c, reader, remote.name));
-  if (bodies == 0) return {};
-  return cannot(fmt::format(
-      "{} objects or parts belong there: delete them, or move them to another tier", bodies));
+  DRUMLIN_ASSIGN(const router::TierCensus own, own_census(c, remote.name));
+  if (own.bodies > 0) {
+    return cannot(objects_in_words(own) +
+                  " belong there: delete them, or move them to another tier");
+  }
+  DRUMLIN_ASSIGN(const auto standby, census_of_standby(c, remote.name));
+  if (!standby || standby->bodies == 0) return {};
+  return cannot(objects_in_words(*standby) +
+                " of the standby are still there: wait until `drumlin admin tier list` at the "
+                "standby shows that it has moved them");
 }
 
 Status remove_remote(Context& c, const Entry& old) {
@@ -182,6 +201,7 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
   if (!remote.prefix.empty() && !remote.prefix.ends_with('/')) remote.prefix += '/';
   remote.removed = false;
   remote.paused = old != nullptr && old->paused;
+  remote.owner = old != nullptr ? old->owner : c.router.site().known().record.owner;
   if (old == nullptr) {
     if (c.directory.is_webhook(remote.name))
       return {Code::kAlreadyExists, "a webhook of notifications.webhooks has that name"};
@@ -274,22 +294,22 @@ Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::Ch
     DRUMLIN_TRY(try_remote(c, remote));
   if (request.checks && !(old && old->record.urls == remote.urls))
     DRUMLIN_TRY(check_apart(c, remote, true));
-  if (old) DRUMLIN_TRY(check_new_address(c, reader, remote, old->record));
+  if (old) DRUMLIN_TRY(check_new_address(c, remote, old->record));
   if (!request.dry_run) DRUMLIN_TRY(store_record(c, remote, old ? old->version : 0));
   return old ? ChangeOutcome::kChanged : ChangeOutcome::kCreated;
 }
 
-Result<ChangeOutcome> act_on(Context& c, const TierReader& reader, store::ChangeRemote& request,
-                             const Entry& old) {
+Result<ChangeOutcome> act_on(Context& c, store::ChangeRemote& request, const Entry& old) {
   request.remote = old.record;
   if (request.task == Task::kCheck) {
     DRUMLIN_TRY(try_remote(c, old.record));
     DRUMLIN_TRY(check_apart(c, old.record, true));
     return ChangeOutcome::kUnchanged;
   }
-  if (request.task == Task::kRemove) DRUMLIN_TRY(check_unused(c, reader, old.record));
+  if (request.task == Task::kRemove) DRUMLIN_TRY(check_unused(c, old.record));
   // Also without a change it is stored: its new version starts a scan.
   request.remote.paused = request.task == Task::kPause;
+  if (request.task == Task::kResume) request.remote.owner = c.router.site().known().record.owner;
   if (!request.dry_run) {
     DRUMLIN_TRY(request.task == Task::kRemove ? remove_remote(c, old)
                                               : store_record(c, request.remote, old.version));
@@ -301,12 +321,15 @@ Result<ChangeOutcome> act_on(Context& c, const TierReader& reader, store::Change
 
 Result<store::RemoteChange> change_remote(Context& c, const TierReader& reader,
                                           store::ChangeRemote request) {
+  // This node may not have heard of a fork yet, which changes the owner.
+  if (c.router.site().known().record.revision != 0)
+    DRUMLIN_TRY(c.router.site().read(c.deadline()).status());
   DRUMLIN_TRY(c.directory.refresh());
   const EntryPtr old = c.directory.find(request.remote.name);
   const bool puts = request.task == Task::kCreate || request.task == Task::kPut;
   if (!old && !puts) return Status(Code::kNotFound, "there is no remote of that name");
   DRUMLIN_ASSIGN(const ChangeOutcome outcome,
-                 puts ? put_remote(c, reader, request, old) : act_on(c, reader, request, *old));
+                 puts ? put_remote(c, reader, request, old) : act_on(c, request, *old));
   c.directory.refresh().ignore();
   request.remote.secret.clear();
   return store::RemoteChange{outcome, std::move(request.remote)};

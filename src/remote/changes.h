@@ -2,7 +2,7 @@
 #pragma once
 
 #include "remote/context.h"
-#include "remote/tier_reader.h"
+#include "remote/tiers/tier_reader.h"
 
 namespace drumlin::remote {
 

@@ -2,10 +2,19 @@
 
 #include <algorithm>
 
+#include "router/site_gate.h"
+
 namespace drumlin::remote {
 
 store::Call Context::call(Duration wait) const {
   return {after(runtime.clock(), kLocalTime + wait), {auth::Principal::root(), "drumlin:Notify"}};
+}
+
+// Role and owner are of one record, so a fork cannot take writes before it has lost its remotes.
+bool Context::may_send_to(const Entry& remote) const {
+  const router::SiteGate& gate = router.site();
+  const bool is_webhook = remote.version == 0;
+  return gate.takes_writes() && (is_webhook || remote.record.owner == gate.known().record.owner);
 }
 
 std::vector<uint32_t> Context::led_shards() const {

@@ -11,6 +11,7 @@
 #include "remote/settings.h"
 #include "router/ask_shard.h"
 #include "router/origin.h"
+#include "router/other_site.h"
 #include "router/router.h"
 #include "shard/codec.h"
 #include "shard/large/codec.h"
@@ -28,11 +29,15 @@ struct Context {
   const Settings settings;
   Directory directory{*this};
   Cancellation stopping = {};
+  router::OtherSite* other_site = nullptr;  // set before any fiber starts
 
   WallTime now() const { return local.cluster_time(runtime.clock()); }
   Instant deadline() const { return after(runtime.clock(), kLocalTime); }
   // As root, with an action that no policy can deny.
   store::Call call(Duration wait = {}) const;
+  // Whether this cluster may send events and copies to the remote: it takes writes, and has not
+  // forked since the remote was last resumed.
+  bool may_send_to(const Entry& remote) const;
   std::vector<uint32_t> led_shards() const;
   // Adds to a counter of that remote.
   void count_sent(std::string_view remote, uint64_t items, uint64_t bytes) const;

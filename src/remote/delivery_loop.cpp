@@ -61,8 +61,8 @@ store::Receipt receipt_of(const Work& work, const Progress& progress) {
 }  // namespace
 
 Status Work::check_lease() const {
-  if (!shard::takes_writes(c.router.site().known().record.role))
-    return {Code::kUnavailable, "this site takes no writes"};
+  if (!c.may_send_to(*to))
+    return {Code::kUnavailable, "this site takes no writes, or does not own the remote"};
   if (!to->replaced.cancelled() && after(c.runtime.clock(), kAmpleLease) < lease_end) return {};
   return {Code::kUnavailable, "the node has lost its lease of the partition"};
 }
@@ -74,8 +74,9 @@ bool Work::has_time() const {
 void DeliveryLoop::run() {
   while (c_.runtime.sleep_for(kDiscoverEvery, &c_.stopping).ok()) {
     // Deliveries rest where no acknowledgement can be stored.
-    if (c_.directory.has_receivers() && shard::takes_writes(c_.router.site().known().record.role)) {
-      note_epoch(c_.router.site().known().record.epoch);
+    if (c_.directory.has_receivers() && c_.router.site().takes_writes()) {
+      const shard::SiteRecord& site = c_.router.site().known().record;
+      note_epoch(site.epoch + site.takeovers);
       discover().ignore();
     } else {
       declared_.reset();
@@ -110,7 +111,7 @@ Status DeliveryLoop::discover() {
 
 void DeliveryLoop::start(const Route& route) {
   const EntryPtr to = c_.directory.receiver_of(route.second);
-  if (!to || to->record.paused || !served_.insert(route).second) return;
+  if (!to || to->record.paused || !c_.may_send_to(*to) || !served_.insert(route).second) return;
   c_.runtime.spawn("deliveries", [this, route, to] {
     serve(route, to);
     served_.erase(route);
@@ -128,7 +129,8 @@ void DeliveryLoop::serve(const Route& route, const EntryPtr& to) {
       continue;
     }
     store::PullChanges pull{bucket, consumer, *limit, kLease, kPullWait, true};
-    if (to->server) pull.scan_salt = to->version;
+    const uint64_t takeovers = c_.router.site().known().record.takeovers;
+    if (to->server) pull.scan_salt = Work::scan_salt(*to, takeovers);
     const Instant lease_end = after(c_.runtime.clock(), kLease);
     auto pulled = c_.router.ask(std::move(pull), c_.call(kPullWait));
     if (!pulled.ok()) return;
@@ -140,7 +142,7 @@ void DeliveryLoop::serve(const Route& route, const EntryPtr& to) {
       const size_t count = delivery.changes.size();
       to->changes_in_flight += count;
       const auto work =
-          std::make_shared<Work>(Work{c_, record, consumer, to, std::move(delivery),
+          std::make_shared<Work>(Work{c_, record, consumer, to, std::move(delivery), takeovers,
                                       after(c_.runtime.clock(), kRoundTime), lease_end});
       c_.runtime.spawn("delivery", [this, work, count, limit] {
         const Progress progress = deliver(work);
@@ -157,7 +159,7 @@ Progress DeliveryLoop::deliver(const std::shared_ptr<Work>& work) {
   c_.runtime.spawn("delivery lease", [work, ended] { keep_lease(*work, *ended); });
   // Leases do not pass between sites, and a late copy of the former primary would end up on top.
   if (work->to->server && work->delivery.site_epoch != 0) {
-    note_epoch(work->delivery.site_epoch);
+    note_epoch(work->delivery.site_epoch + work->takeovers);
     c_.runtime.sleep_until(former_leases_end_, &work->to->replaced).ignore();
   }
   Progress progress = work->to->server ? replicate(*work) : send_events(*work);

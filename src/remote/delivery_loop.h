@@ -27,11 +27,16 @@ struct Work {
   const std::string consumer;
   const EntryPtr to;
   const store::Delivery delivery;
+  const uint64_t takeovers;  // as in SiteRecord, at the pull
   const Instant round_end;
   Instant lease_end;  // at the earliest. The loop extends it
 
   // Fails if another node may get the partition before a request that is sent now has arrived.
   Status check_lease() const;
+  // For shard::scan_reason(), without the shard's epoch.
+  static uint64_t scan_salt(const Entry& to, uint64_t takeovers) {
+    return to.version + (takeovers << 40U);
+  }
   // Whether to begin another step. Short rounds store the progress often.
   bool has_time() const;
 };
@@ -63,9 +68,9 @@ class DeliveryLoop {
   Context& c_;
   std::shared_ptr<const router::Backlogs::Declared> declared_;  // null: deliveries rest
   size_t max_waiting_ = 16;
-  std::set<Route> served_;  // while a fiber runs
-  uint64_t site_epoch_ = 0;
-  Instant former_leases_end_{};  // those of the primary before that epoch
+  std::set<Route> served_;       // while a fiber runs
+  uint64_t site_epoch_ = 0;      // with the takeovers
+  Instant former_leases_end_{};  // those of the primary before that
 };
 
 }  // namespace drumlin::remote

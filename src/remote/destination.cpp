@@ -94,6 +94,10 @@ Status Destination::upload(const Version& version, const store::GotObject& got, 
   what.info.size = got.object.size;
   what.info.part_bytes = part_bytes_of(got);
   what.info.attributes = attributes_for(version, work_.c.now());
+  for (const auto& [name, value] : version.record.object.attributes.checksums) {
+    const bool is_of_parts = value.find('-') != std::string::npos;
+    if (!is_of_parts) what.checksum = {name, value};
+  }
   what.send_commit = [this](const transfer::Request& request) { return change(request); };
   const auto send = [&]() -> Status {
     DRUMLIN_ASSIGN(const auto copy, transfer::upload(server_.client(), what, body_of(work_, got)));
@@ -190,6 +194,16 @@ Status Destination::remove(const std::string& key, const std::vector<std::string
     if (code != "NoSuchVersion" && code != "NoSuchKey") DRUMLIN_TRY(deleted);
   }
   return {};
+}
+
+Status Destination::uncover(const std::string& key, const std::string& etag) {
+  DRUMLIN_ASSIGN(const auto shown, current(key));
+  if (shown) return {};
+  DRUMLIN_ASSIGN(const transfer::History history,
+                 transfer::history_of(server_.client(), work_.to->record.bucket, key));
+  if (history.size() < 2 || !history.back().is_marker || history.rbegin()[1].etag != etag)
+    return {};
+  return remove(key, {history.back().id});
 }
 
 Result<std::string> Destination::hide(const std::string& key) {

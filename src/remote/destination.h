@@ -39,6 +39,8 @@ class Destination {
   Status remove(const std::string& key, const std::vector<std::string>& ids);
   // Deletes the key, which adds a delete marker if the server keeps versions.
   Result<std::string> hide(const std::string& key);
+  // Deletes the key's newest version if it is a delete marker right above an object with the ETag.
+  Status uncover(const std::string& key, const std::string& etag);
   Result<std::optional<Current>> current(const std::string& key) { return find(key, {}); }
   // Nothing: no object has that id.
   Result<std::optional<Current>> find(const std::string& key, const std::string& id);

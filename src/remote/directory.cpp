@@ -10,6 +10,7 @@
 #include "notify/broker.h"
 #include "notify/sender.h"
 #include "remote/context.h"
+#include "router/site_gate.h"
 
 namespace drumlin::remote {
 namespace {
@@ -131,9 +132,17 @@ Status Directory::refresh() {
   if (c_.stopping.cancelled()) return {Code::kUnavailable, "the node stops"};
   if (number < shown_refresh_) return {};
   shown_refresh_ = number;
+  // A removed tier cannot be resumed, and only deletes this cluster's own objects.
+  for (auto& [key, record] : records) {
+    shard::Remote& remote = record.first;
+    remote.paused |= !remote.removed && remote.owner != c_.router.site().known().record.owner;
+  }
   std::erase_if(remotes_, [&](const auto& each) {
     const auto now = records.find(each.first);
-    if (now != records.end() && now->second.second == each.second->version) return false;
+    if (now != records.end() && now->second.second == each.second->version &&
+        now->second.first.paused == each.second->record.paused) {
+      return false;
+    }
     each.second->stop();
     return true;
   });

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/search.h"
 #include "shard/placement.h"
@@ -61,7 +62,7 @@ Status KeyCopier::run(Task task) {
       may_be_misordered = may_be_misordered || (is_covered_over && scan_.failed != failed);
       task.from_rank = shard::rank_of(each->object) + 1;
     }
-    const bool checks_top = may_be_misordered || task.care == Care::kAll;
+    const bool checks_top = may_be_misordered || task.care >= Care::kTop;
     if (buried || checks_top) task.through_rank = UINT64_MAX;
     if (page.more && task.from_rank - 1 > task.through_rank) return {};
     if (buried || page.more) continue;
@@ -215,6 +216,10 @@ Status KeyCopier::repeat_removals(const std::string& key,
       repeated = rule;
       had_copy = had_copy || !receipt.ids.empty();
     }
+    if (undoes_their_delete(key, removal)) {
+      DRUMLIN_ASSIGN(const bool done, insist(key, [&] { return uncover(key); }));
+      if (!done) continue;
+    }
     forget.ids.push_back(removal.object.id);
   }
   if (repeated != nullptr) {
@@ -223,6 +228,23 @@ Status KeyCopier::repeat_removals(const std::string& key,
     if (!done) return {};
   }
   return forget.ids.empty() ? Status() : work_.c.write(shard_, std::move(forget)).status();
+}
+
+// A marker that was not copied may have come from the destination, which then has its original.
+bool KeyCopier::undoes_their_delete(const std::string& key, shard::Removal removal) const {
+  if (!removal.marker || removal.object.receipts.empty() ||
+      !std::exchange(removal.object.receipts.front().skipped, false)) {
+    return false;
+  }
+  const auto* const rule = rules_.rule_for(remote_, key, removal.object, /*marker=*/true);
+  return rule != nullptr && rule->deletes;
+}
+
+Status KeyCopier::uncover(const std::string& key) {
+  DRUMLIN_ASSIGN(const store::GotObject got,
+                 work_.c.ask(store::GetObject{work_.bucket->name, key}));
+  if (!got.found) return {};
+  return destination_.uncover(key, got.object.attributes.etag);
 }
 
 // A former primary may have copied versions that this site never got.

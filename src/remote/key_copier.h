@@ -22,6 +22,7 @@ class KeyCopier {
   enum class Care : uint8_t {
     kNew,     // leaves failed versions alone
     kFailed,  // tries them again
+    kTop,     // also asks the destination for the key's current version
     kAll,     // also asks the destination for each copy
   };
   struct Task {
@@ -56,6 +57,8 @@ class KeyCopier {
   Result<bool> note(const Destination::Version& version, const shard::CopyReceipt& receipt,
                     bool on_top) const;
   Status repeat_removals(const std::string& key, const std::vector<shard::Removal>& removals);
+  bool undoes_their_delete(const std::string& key, shard::Removal removal) const;
+  Status uncover(const std::string& key);
   Status check_top(const std::string& key, bool only_current);
   // `only_current`: a noncurrent version must not cover what the destination shows.
   Status restore_top(const std::string& key, const shard::ReplicationRule& rule, bool had_copy,

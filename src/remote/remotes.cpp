@@ -8,7 +8,8 @@
 #include "remote/changes.h"
 #include "remote/delivery_loop.h"
 #include "remote/survey.h"
-#include "remote/tier_mover.h"
+#include "remote/tiers/tier_mover.h"
+#include "remote/tiers/unused_objects.h"
 #include "remote/undelivered.h"
 
 namespace drumlin::remote {
@@ -55,7 +56,8 @@ Remotes::Remotes(Runtime& runtime, observe::Observer observer, router::Origin or
 
 Remotes::~Remotes() = default;
 
-void Remotes::start() {
+void Remotes::start(router::OtherSite& other_site) {
+  parts_->c.other_site = &other_site;
   Runtime& runtime = parts_->c.runtime;
   runtime.spawn("remotes", [this] { watch(); });
   runtime.spawn("delivery loop", [this] { parts_->deliveries.run(); });
@@ -95,6 +97,11 @@ const store::RemoteListing& Remotes::known() const {
 Result<boost::json::object> Remotes::undelivered(Task task, const std::string& bucket,
                                                  const std::string& after) {
   return handle_undelivered(parts_->c, task, bucket, after);
+}
+
+Result<boost::json::object> Remotes::unused(const std::string& tier, const std::string& folder,
+                                            const std::string& after) {
+  return list_unused_objects(parts_->c, tier, folder, after);
 }
 
 Result<store::RemoteListing> Remotes::on(store::ListRemotes& request, const store::Call& call) {

@@ -12,6 +12,7 @@
 #include "observe/observer.h"
 #include "remote/settings.h"
 #include "router/origin.h"
+#include "router/other_site.h"
 #include "router/remote_service.h"
 #include "router/router.h"
 
@@ -26,7 +27,7 @@ class Remotes final : public router::RemoteService {
   Remotes(const Remotes&) = delete;
   Remotes& operator=(const Remotes&) = delete;
 
-  void start();
+  void start(router::OtherSite& other_site);  // which must outlive all calls
   void stop();
 
   // As of the last survey, which is some seconds old.
@@ -38,6 +39,11 @@ class Remotes final : public router::RemoteService {
   // Yields.
   Result<boost::json::object> undelivered(Task task, const std::string& bucket,
                                           const std::string& after);
+
+  // One page of the objects in a tier that no version needs, as the response of
+  // /v1/remotes/NAME/unused: see unused_objects.h. Yields.
+  Result<boost::json::object> unused(const std::string& tier, const std::string& folder,
+                                     const std::string& after);
 
   Result<store::RemoteListing> on(store::ListRemotes& request, const store::Call& call) override;
   Result<store::RemoteListing> on(store::ListUsableRemotes& request,

@@ -50,8 +50,8 @@ Progress follow_changes(Work& work, KeyCopier& copier) {
 }
 
 void begin_scan_if_due(const Work& work, shard::Scan& scan) {
-  const uint64_t reason =
-      shard::scan_reason(*work.bucket, work.consumer, work.to->version + work.delivery.site_epoch);
+  const uint64_t salt = Work::scan_salt(*work.to, work.takeovers) + work.delivery.site_epoch;
+  const uint64_t reason = shard::scan_reason(*work.bucket, work.consumer, salt);
   const WallTime now = work.c.now();
   // Finish a running scan first: if each gap restarted the scan, it might never end.
   if (work.delivery.missed > 0) {
@@ -71,7 +71,10 @@ void begin_scan_if_due(const Work& work, shard::Scan& scan) {
 Status go_on_scanning(Work& work, KeyCopier& copier, shard::Scan& scan) {
   const std::string& remote = work.to->record.name;
   const std::string_view resync = work.bucket->setting(std::string(shard::kResyncItem) + remote);
-  const auto care = resync == scan.resync ? KeyCopier::Care::kFailed : KeyCopier::Care::kAll;
+  using Care = KeyCopier::Care;
+  const Care care = resync != scan.resync              ? Care::kAll
+                    : work.takeovers != scan.takeovers ? Care::kTop
+                                                       : Care::kFailed;
   while (scan.after && work.has_time()) {
     const uint32_t limit = work.c.runtime.buggify("remote.short_scan_pages", kScanPage, 1U, 3U);
     DRUMLIN_ASSIGN(
@@ -88,6 +91,7 @@ Status go_on_scanning(Work& work, KeyCopier& copier, shard::Scan& scan) {
     scan.after.reset();
     scan.ended = work.c.now();
     scan.resync = resync;
+    scan.takeovers = work.takeovers;
   }
   return {};
 }

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "remote/context.h"
-#include "remote/tier_reader.h"
+#include "remote/tiers/tier_reader.h"
 
 namespace drumlin::remote {
 

@@ -104,6 +104,9 @@ struct Services {
   // only because no row refers to it.
   bool protects_files = false;
   RateLimiter coding_rate{};
+  // Reads an inline body or a chunk from the other site; may be empty. Yields. kUnavailable: that
+  // site may have it, but does not answer. Any other failure: it has none, or there is no such site.
+  std::function<Result<Blob>(const bodies::BodyKey&, Instant deadline)> from_other_site{};
 };
 
 // Halts this node because its kv failed. Log and other replicas have the correct data: the next

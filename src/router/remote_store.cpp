@@ -51,7 +51,8 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
   if (holds_alternative<store::GetTime>(request)) {
     return store::Answer(parts_.local.cluster_time(runtime_.clock()));
   }
-  if (const auto* users = get_if<store::GetUsers>(&request); users != nullptr && !users->now) {
+  if (const auto* users = get_if<store::GetUsers>(&request);
+      users != nullptr && !users->now && !parts_.site.follows()) {
     store::UserTablePtr table = parts_.users.cached(runtime_.clock().now());
     if (table != nullptr) return store::Answer(std::move(table));
   }

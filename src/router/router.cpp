@@ -71,6 +71,8 @@ Result<typename Request::Answer> Router::Parts::on(Request& request, const store
   if constexpr (std::is_same_v<Request, store::FindConsumed>) {
     if (!shard::takes_writes(site.known().record.role)) return store::BucketListing();
   }
+  // A read of a standby fails if its caller's rights are not those of the data's moment.
+  if constexpr (std::is_same_v<Request, store::GetUsers>) request.now |= site.follows();
   if (use == SiteUse::kAny) return handler.on(request, call);
   SiteGate::Passage passage(site, use, call);
   const auto attempt = [&] {

@@ -301,6 +301,8 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
     return reply;
   };
   Result<shard::Reply> reply = search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
+  if (reply.ok() && reply->site_revision != 0)
+    site_revision_.with([&](uint64_t& known) { known = std::max(known, reply->site_revision); });
   // The session has this reply for all attempts, so an earlier one cannot be applied any more.
   if (reply.ok() && reply->code == Code::kReadOnly)
     return Status(Code::kReadOnly, "this site takes no writes");

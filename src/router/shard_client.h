@@ -82,6 +82,8 @@ class ShardClient {
 
   // How many answers to queries have come from shards of a standby. Any reactor may call it.
   uint64_t standby_answers() const { return standby_answers_.get(); }
+  // The highest shard::Reply::site_revision so far. The same.
+  uint64_t site_revision() const { return site_revision_.get(); }
 
   // Ends retries, so that calls return soon.
   void stop() { stopping_.cancel(); }
@@ -121,6 +123,7 @@ class ShardClient {
   std::map<std::pair<NodeId, bool>, HedgeDelay>
       hedge_delays_;  // true: for writes, which wait for a disk
   Guarded<uint64_t> standby_answers_;
+  Guarded<uint64_t> site_revision_;
   Rng jitter_;
   Cancellation stopping_;
   observe::Counter& retries_;

@@ -39,15 +39,13 @@ bool SiteGate::has_site() const {
     if (local_.site(shard).revision != 0) return true;
     holds_any = true;
   }
-  return known_.record.revision != 0 || shards_.standby_answers() != 0 ||
+  return known_.record.revision != 0 || shards_.standby_answers() != 0 || is_outdated() ||
          (!holds_any && local_.level_of(shards_.leader(0)) >= shard::kSites);
 }
 
 void SiteGate::run(Cancellation& stop) {
   do {
-    if (!has_site()) continue;
-    unread_ = answered_ == 0;
-    publish();
+    if (!unread_ && !has_site()) continue;
     read(after(runtime_.clock(), kSiteQueryTime)).status().ignore();
   } while (runtime_.sleep_for(kSiteLookEvery, &stop).ok());
 }
@@ -55,7 +53,10 @@ void SiteGate::run(Cancellation& stop) {
 void SiteGate::query(Instant deadline) {
   const uint64_t number = ++begun_;
   const uint64_t standby_answers = shards_.standby_answers();
+  const Instant asked_at = runtime_.clock().now();
   const auto ask = [&]() -> Result<shard::SiteView> {
+    if (local_.level_of(shards_.leader(0)).value_or(shard::kSites) < shard::kSites && !has_site())
+      return Status(Code::kUnsupported, "the leader of shard 0 does not know of sites");
     DRUMLIN_ASSIGN(const std::string bytes, ask_shard(shards_, 0, shard::GetSite{}, deadline));
     return decode_value<shard::SiteView>(bytes, "role of the site");
   };
@@ -69,6 +70,7 @@ void SiteGate::query(Instant deadline) {
     const bool changed = contents(*view) != contents(known_);
     known_ = std::move(*view);
     standby_answers_ = standby_answers;
+    asked_at_ = asked_at;
     answered_ = number;
     unread_ = false;
     if (changed) on_new_contents_();
@@ -81,12 +83,15 @@ void SiteGate::query(Instant deadline) {
 void SiteGate::publish() {
   const bool open = !unread_ && !known_.record.follows() && known_.record.max_lag == Duration(0) &&
                     refusal(SiteUse::kWrite).ok();
-  open_at_.set(open ? standby_answers_ : UINT64_MAX);
+  published_.set(
+      {open ? standby_answers_ : UINT64_MAX, known_.record.revision, known_.record.follows()});
 }
 
 std::optional<uint64_t> SiteGate::open_stamp() const {
   const uint64_t answers = shards_.standby_answers();
-  return answers == open_at_.get() ? std::optional(answers) : std::nullopt;
+  const Published known = published_.get();
+  const bool open = answers == known.open_at && shards_.site_revision() <= known.revision;
+  return open ? std::optional(answers) : std::nullopt;
 }
 
 // A query in progress may have begun before the caller's last step.
@@ -109,8 +114,26 @@ bool SiteGate::in_doubt() const {
   return unread_ || known_.record.follows() || shards_.standby_answers() != standby_answers_;
 }
 
+// Whether a shard has applied a write under a later record than the known one.
+bool SiteGate::is_outdated() const {
+  return shards_.site_revision() > known_.record.revision;
+}
+
+// Whether the standby may have been promoted by now. It waits for `max_lag` after it has confirmed
+// a moment, and it may have confirmed its first one just after the query of `known_` began.
+bool SiteGate::exceeds_max_lag() const {
+  const Duration max_lag = known_.record.max_lag;
+  if (max_lag == Duration(0)) return false;
+  if (!known_.moment.exists()) return runtime_.clock().now() - asked_at_ > max_lag;
+  return local_.cluster_time(runtime_.clock()) - known_.moment.time > max_lag;
+}
+
 Status SiteGate::refusal(SiteUse use) const {
   const shard::SiteRecord& record = known_.record;
+  if (use == SiteUse::kRevoke) {
+    if (record.role == SiteRole::kFenced) return {};
+    use = SiteUse::kWrite;
+  }
   if (record.role == SiteRole::kStandby) {
     return {Code::kReadOnly,
             std::string("this cluster is a standby, and ") +
@@ -126,10 +149,7 @@ Status SiteGate::refusal(SiteUse use) const {
   }
   if (record.role == SiteRole::kFrozen)
     return {Code::kUnavailable, "the sites are changing their roles: try again in a few seconds"};
-  const bool too_late = record.role == SiteRole::kPrimary && record.max_lag != Duration(0) &&
-                        known_.moment.exists() &&
-                        local_.cluster_time(runtime_.clock()) - known_.moment.time > record.max_lag;
-  if (!too_late) return {};
+  if (record.role != SiteRole::kPrimary || !exceeds_max_lag()) return {};
   return {Code::kUnavailable,
           "the standby is further behind than --max-lag allows: repair it, or run `drumlin admin "
           "site detach` here"};
@@ -137,7 +157,7 @@ Status SiteGate::refusal(SiteUse use) const {
 
 Status SiteGate::Passage::begin() {
   if (use_ == SiteUse::kRead) return begin_read();
-  if (!gate_.unread_ && gate_.refusal(use_).ok()) return {};
+  if (!gate_.unread_ && !gate_.is_outdated() && gate_.refusal(use_).ok()) return {};
   const Status read = gate_.read(call_.deadline).status();  // the role may have changed just now
   if (!read.is(Code::kUnsupported)) DRUMLIN_TRY(read);
   return gate_.refusal(use_);
@@ -170,21 +190,40 @@ Status SiteGate::Passage::begin_read() {
   return {};
 }
 
+// The standby may have been promoted while the write took its time.
+Status SiteGate::Passage::end_write() {
+  const auto is_late = [this] {
+    const shard::SiteRecord& record = gate_.known_.record;
+    if (record.role == SiteRole::kFenced) return record.max_lag != Duration(0);
+    return shard::keeps_feed(record.role) && gate_.exceeds_max_lag();
+  };
+  if (!gate_.is_outdated() && !is_late()) return {};
+  if (const Status read = gate_.read(call_.deadline).status(); !read.ok())
+    return {Code::kOutcomeUnknown, read.message()};
+  if (!is_late()) return {};
+  gate_.runtime_.probe("site.write_too_late");
+  return {Code::kOutcomeUnknown,
+          "the standby fell further behind than --max-lag allows while the write was made"};
+}
+
 Status SiteGate::Passage::end(const Status& result) {
   if (result.is(Code::kReadOnly)) {
     DRUMLIN_TRY(gate_.read(call_.deadline).status());
     DRUMLIN_TRY(gate_.refusal(SiteUse::kWrite));
     return {Code::kUnavailable, "the sites have just changed their roles: try again"};
   }
-  if (use_ == SiteUse::kWrite && result.ok() && gate_.known_.record.max_lag != Duration(0) &&
-      gate_.known_.record.role == SiteRole::kPrimary) {
-    // The standby may have been promoted while the write took its time.
-    const Status late = begin();
-    return late.ok() || gate_.known_.record.role != SiteRole::kPrimary
-               ? Status()
-               : Status(Code::kOutcomeUnknown, late.message());
-  }
+  const SiteRole role = gate_.known_.record.role;
+  const bool writes =
+      use_ == SiteUse::kWrite || (use_ == SiteUse::kRevoke && role != SiteRole::kFenced);
+  if (writes && result.ok()) return end_write();
   if (use_ != SiteUse::kRead) return {};
+  if (!moment_ && role == SiteRole::kFenced &&
+      gate_.shards_.standby_answers() == standby_answers_) {
+    // It lacks whatever the new primary has written.
+    gate_.runtime_.probe("site.fenced_read");
+    if (call_.as_of != nullptr) *call_.as_of = gate_.known_.moment.time;
+    return {};
+  }
   if (!moment_) {
     // An answer that names a moment must show nothing later.
     const bool names_moment = call_.as_of != nullptr && *call_.as_of != WallTime();
@@ -195,6 +234,12 @@ Status SiteGate::Passage::end(const Status& result) {
   if (site.moment.serial != moment_->serial || !site.record.follows()) {
     gate_.runtime_.probe("site.read_repeated");
     return Status(Code::kWouldBlock);
+  }
+  // One cut can bring a revocation together with what was written long after it.
+  const uint64_t rights = call_.access.who.table_version;
+  if (rights != 0 && site.users_version != 0 && rights != site.users_version) {
+    gate_.runtime_.probe("site.rights_outdated");
+    return {Code::kUnavailable, "users or their rights have just changed: try again"};
   }
   if (call_.as_of != nullptr) *call_.as_of = moment_->time;
   return {};

@@ -5,7 +5,11 @@
 // and is repeated if a publication has begun meanwhile, like the reader of a seqlock. So it sees
 // one cut in all shards, and no later read sees an earlier one.
 //
-// In a cluster that never had a second site, the gate sends no message.
+// The gate starts closed: no request passes before shard 0 has told the role. A write is
+// acknowledged only if the gate knows the site's record as well as the shard that has applied it,
+// and the standby cannot have been promoted yet by its `max_lag`.
+//
+// In a cluster that never had a second site, the gate asks once at its start.
 #pragma once
 
 #include <functional>
@@ -22,6 +26,7 @@ enum class SiteUse : uint8_t {
   kRead,       // it may be repeated
   kNoStandby,  // it reads what only the primary has, and may write on the way
   kWrite,
+  kRevoke,  // a write that a fenced site takes too
 };
 
 class SiteGate {
@@ -36,7 +41,12 @@ class SiteGate {
 
   // About a second old if shard 0 answers; without its cuts.
   const shard::SiteView& known() const { return known_; }
-  // The same as of now. Calls at the same time share one query. Yields. kUnavailable;
+  bool is_known() const { return !unread_; }
+  // Whether a write would pass now, by known().
+  bool takes_writes() const { return !unread_ && refusal(SiteUse::kWrite).ok(); }
+  // Whether known() says that this is a standby. Any reactor may call it.
+  bool follows() const { return published_.get().follows; }
+  // The same as known(), as of now. Calls at the same time share one query. Yields. kUnavailable;
   // kUnsupported: the leader of shard 0 runs an earlier release.
   Result<shard::SiteView> read(Instant deadline);
 
@@ -60,6 +70,7 @@ class SiteGate {
 
    private:
     Status begin_read();
+    Status end_write();
     SiteGate& gate_;
     const SiteUse use_;
     const store::Call& call_;
@@ -68,7 +79,15 @@ class SiteGate {
   };
 
  private:
+  // What other reactors may know.
+  struct Published {
+    uint64_t open_at = UINT64_MAX;  // `standby_answers_`, or the maximum: see open_stamp()
+    uint64_t revision = 0;
+    bool follows = false;
+  };
   bool in_doubt() const;
+  bool is_outdated() const;
+  bool exceeds_max_lag() const;
   bool has_site() const;
   void publish();
   void query(Instant deadline);
@@ -79,12 +98,13 @@ class SiteGate {
   const replica::LocalReplicas& local_;
   const std::function<void()> on_new_contents_;
   shard::SiteView known_;
-  bool unread_ = false;           // there is a second site, and `known_` says nothing of it yet
+  Instant asked_at_{};            // for `known_`
+  bool unread_ = true;            // `known_` says nothing yet
   uint64_t standby_answers_ = 0;  // ShardClient's count before the query of `known_`
   uint64_t begun_ = 0;            // queries
   uint64_t ended_ = 0;
-  uint64_t answered_ = 0;      // the latest that has succeeded
-  Guarded<uint64_t> open_at_;  // `standby_answers_`, or the maximum: see open_stamp()
+  uint64_t answered_ = 0;  // the latest that has succeeded
+  Guarded<Published> published_;
   Status failure_;
   WaitQueue on_end_;
 };

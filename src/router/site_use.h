@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "router/site_gate.h"
+#include "shard/users/revocations.h"
 #include "store/store.h"
 
 namespace drumlin::router {
@@ -36,6 +37,9 @@ SiteUse site_use_of(const T& request) {
     return reads ? SiteUse::kRead : SiteUse::kWrite;
   } else if constexpr (std::is_same_v<T, store::ChangeRemote>) {
     return SiteUse::kAny;  // its own write passes the gate, and must not keep it open meanwhile
+  } else if constexpr (std::is_same_v<T, store::ChangeUsers>) {
+    const auto revokes = [](const auto& change) { return shard::is_revocation(change); };
+    return request.change.visit(revokes) ? SiteUse::kRevoke : SiteUse::kWrite;
   } else if constexpr (kIsAmong<T, store::ReadChanges, store::BackupStep>) {
     return SiteUse::kNoStandby;
   } else if constexpr (kIsAmong<T, store::GetUsers, store::TakeMemory, store::GetTime,

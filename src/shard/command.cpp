@@ -102,6 +102,7 @@ void fields(A& a, Row& v) {
   a.added(2, v.feed_until, kChangeFeeds);
   a.added(3, v.consumers, kCapture);
   a.added(4, v.indexes, kCapture);
+  if constexpr (requires { v.awaited; }) a.added(6, v.awaited, kAwaitedDeletes);
   // Only for its level: earlier releases would give new versions no receipts.
   bool replicates = std::ranges::any_of(
       v.consumers, [](const std::string& name) { return name.starts_with(kReplicationConsumer); });
@@ -154,6 +155,7 @@ void fields(A& a, BeginOwnedDelete& v) {
 }
 constexpr uint8_t kLockWaitField = 3;
 constexpr uint8_t kLogTimesField = 6;
+constexpr uint8_t kSiteRevisionField = 7;
 template <typename A>
 void fields(A& a, Reply& v) {
   a(v.code, v.detail, v.version, v.message, v.bucket);
@@ -163,6 +165,7 @@ void fields(A& a, Reply& v) {
   a.added(4, v.named, kConfiguration);
   a.added(5, v.date, kCommitTimes);
   a.added(kLogTimesField, v.log_times);
+  a.added(kSiteRevisionField, v.site_revision);
 }
 
 namespace {
@@ -518,10 +521,15 @@ void add_log_times(std::string& reply, const LogTimes& times) {
   out.u32(times.applied);
 }
 
+void add_site_revision(std::string& reply, uint64_t revision) {
+  begin_field(reply, kSiteRevisionField, sizeof(revision)).u64(revision);
+}
+
 Result<std::string> without_times(std::string_view encoded_reply) {
   DRUMLIN_ASSIGN(Reply reply, decode_reply(encoded_reply));
   reply.lock_wait_us = 0;
   reply.log_times = {};
+  reply.site_revision = 0;
   return encode(reply);
 }
 

@@ -248,8 +248,10 @@ struct InstallRow {
   std::vector<std::string> consumers = {};
   std::vector<IndexSpec> indexes = {};
 };
+// kFailedPrecondition: it has objects, or with kCut: deletes that `awaited` remotes must repeat.
 struct CloseRowIfEmpty : InstallRow {
   static constexpr Locking kLocks = Locking::kBucket;
+  std::vector<std::string> awaited = {};
 };
 struct ReopenRow : InstallRow {
   static constexpr Locking kLocks = Locking::kNone;
@@ -387,6 +389,8 @@ struct Reply {
   // Prepare, and kStaged: Prepared::date. With `prepared`: Decided::date.
   WallTime date = {};
   LogTimes log_times = {};  // all 0 from an earlier release
+  // The leader of a primary's shard adds its ShardSite::revision, for router/site_gate.h.
+  uint64_t site_revision = 0;
 };
 Reply refused(Detail why);  // ABORTED
 
@@ -426,6 +430,7 @@ bool was_locked(std::string_view encoded_reply);
 // These set fields that are no part of what the replicas agree on. REQUIRES: the field is not set.
 void add_lock_wait(std::string& encoded_reply, uint64_t microseconds);
 void add_log_times(std::string& encoded_reply, const LogTimes& times);
+void add_site_revision(std::string& encoded_reply, uint64_t revision);
 // Removes both again. Errors as decode_reply().
 Result<std::string> without_times(std::string_view encoded_reply);
 

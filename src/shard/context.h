@@ -16,6 +16,7 @@
 #include "shard/buckets/bucket_rows.h"
 #include "shard/change.h"
 #include "shard/keys.h"
+#include "shard/large/types.h"
 #include "shard/overlay.h"
 #include "shard/read_value.h"
 #include "shard/state.h"
@@ -97,7 +98,9 @@ class Context {
   Author author;                         // of the command, or of the transaction it ends
   std::string transaction;               // id of the transaction that the entry ends
   std::vector<PreparedAt> participants;  // of that transaction, if it commits
-  Duration late{};                       // from the date of that transaction to this entry's
+  // Versions whose shared parts have become their own: see move_unshared_parts().
+  std::vector<SharedBody::Waiting> unshared;
+  Duration late{};  // from the date of that transaction to this entry's
 
  private:
   BucketRows& buckets_;

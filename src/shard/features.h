@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 25> kFeatures = {
+inline constexpr std::array<std::string_view, 26> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -46,6 +46,7 @@ inline constexpr std::array<std::string_view, 25> kFeatures = {
     "remotes, bucket replication and tiers",
     "several nodes on a host",
     "members that are disks",
+    "owners of remotes, and sites that remember their partners",
 };
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
@@ -86,7 +87,12 @@ inline constexpr uint32_t kAppends = 20;
 inline constexpr uint32_t kSites = 21;
 inline constexpr uint32_t kRemotes = 22;
 inline constexpr uint32_t kHosts = 23;
-inline constexpr uint32_t kNamedDisks = 24;  // in the registry, and in changes of members
+inline constexpr uint32_t kNamedDisks = 24;   // in the registry, and in changes of members
+inline constexpr uint32_t kFormerSites = 25;  // and owners of remotes
+inline constexpr uint32_t kSiteRights = 25;   // revocations at a fenced site, and in its feed
+inline constexpr uint32_t kAwaitedDeletes =
+    25;                                       // a bucket outlasts the deletes that it must repeat
+inline constexpr uint32_t kSharedParts = 25;  // of appends: in tiers, and at a standby
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

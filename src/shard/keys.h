@@ -172,7 +172,16 @@ class Keys {
   std::string all_copied() const { return with_class(0x0f); }
   std::string copied(uint64_t source) const { return numbered(0x0f, source); }
   std::string copied(uint64_t source, uint64_t digest) const;
-  enum class SiteRow : uint8_t { kRecord, kMoment, kReport, kContact, kCut, kKeptCuts };
+  enum class SiteRow : uint8_t {
+    kRecord,
+    kMoment,
+    kReport,
+    kContact,
+    kCut,
+    kKeptCuts,
+    kFormers,
+    kOther
+  };
   std::string site(SiteRow row) const { return with_class(0x1f).append(1, static_cast<char>(row)); }
   enum class RemoteRow : uint8_t { kRemoval, kRelocation, kDueMove, kRetired, kTierUsage };
   std::string remote(RemoteRow row) const {

@@ -192,7 +192,7 @@ using Query =
           GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers, GetIndexes, GetPosition,
           GetRegistry, GetKeyUses, GetSite, GetShardSite, ReadSiteFeed, CompareItems, FetchBody,
           ListLost, ListItems, FindCopies, ReadVersions, ScanKeys, ReadTierWork, ReadRelocations,
-          IsLocal, GetRecordsStamp, ListBacklogs>;
+          IsLocal, GetRecordsStamp, ListBacklogs, LocateBodies, FindPart, FindTierObjects>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

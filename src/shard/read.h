@@ -62,6 +62,9 @@ Result<std::string> answer(const Source& from, const ReadRelocations& read);
 Result<std::string> answer(const Source& from, const IsLocal& ask);
 Result<std::string> answer(const Source& from, const GetRecordsStamp& get);
 Result<std::string> answer(const Source& from, const ListBacklogs& list);
+Result<std::string> answer(const Source& from, const LocateBodies& locate);
+Result<std::string> answer(const Source& from, const FindPart& find);
+Result<std::string> answer(const Source& from, const FindTierObjects& find);
 
 // Whether a reader that knows (incarnation, epoch) may read: kNone, kRowClosed, or kStaleBucket,
 // which forbids it. A row with an older epoch than the reader's has the same objects. A closed row

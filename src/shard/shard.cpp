@@ -16,6 +16,7 @@
 #include "shard/site/feed.h"
 #include "shard/site/roles.h"
 #include "shard/state_hash.h"
+#include "shard/tiers/apply.h"
 #include "shard/time/era_rows.h"
 
 namespace drumlin::shard {
@@ -165,7 +166,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   state.rows += outcomes_.purge(state.time.instant, keys_, batch);
   const RequestDigest request = request_of(command.payload);
   if (auto known = outcomes_.answered(request, state.time.instant)) return std::move(*known);
-  if (!role_admits(state.site, command.payload))
+  if (!role_admits(state.site, state.level, command.payload))
     return encode(Reply{.code = Code::kReadOnly, .message = {}, .bucket = {}});
   const bool obeys = obeys_locks(command.payload, state.level);
   if (!locks_.free() && obeys && locks_.refuse(claims_of(command.payload))) {
@@ -177,6 +178,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
     return shard::apply(c, payload);
   }));
   check_command(c, locking_of(command.payload), obeys, reply);
+  DRUMLIN_TRY(move_unshared_parts(c));
   DRUMLIN_TRY(count_changes(c));
   DRUMLIN_TRY(record_events(c));
   DRUMLIN_TRY(index_changes(c));

@@ -1,8 +1,22 @@
 #include "site/context.h"
 
 #include "runtime/fan_out.h"
+#include "site/roles.h"
 
 namespace drumlin::site {
+namespace {
+
+// Until all nodes are upgraded, a site changes its role as the earlier releases do.
+void leave_out_newer_fields(shard::ChangeSite& change) {
+  change.formers.reset();
+  change.other.reset();
+  if (change.report) change.report->verification.unreadable = {};
+  if (!change.record) return;
+  change.record->owner = change.record->takeovers = 0;
+  change.record->partner_fenced = false;
+}
+
+}  // namespace
 
 Result<shard::Reply> Context::write(uint32_t shard, shard::Payload command) const {
   DRUMLIN_ASSIGN(shard::Reply reply,
@@ -16,13 +30,21 @@ Result<shard::Reply> Context::write(uint32_t shard, shard::Payload command) cons
 
 Status Context::change(shard::SiteView& site, shard::ChangeSite change) const {
   change.revision = site.record.revision;
+  if (site.level < shard::kFormerSites) leave_out_newer_fields(change);
   DRUMLIN_ASSIGN(const shard::Reply reply, write(0, change));
-  if (change.record) site.record = std::move(*change.record);
-  if (change.moment) site.moment = *change.moment;
-  if (change.cut) site.cut = std::move(*change.cut);
-  if (change.report) site.report = std::move(*change.report);
+  apply_change(site, std::move(change));
   site.record.revision = reply.version;
   return {};
+}
+
+Status Context::change_role(shard::SiteView& site, shard::ChangeSite change) const {
+  const bool fences = change.record && change.record->role == shard::SiteRole::kFenced;
+  DRUMLIN_TRY(this->change(site, std::move(change)));
+  if (fences) {
+    observer.log.warn("site", "the standby was promoted: this cluster takes no more writes",
+                      {{"epoch", site.record.epoch}});
+  }
+  return settle(site);
 }
 
 Status Context::settle(const shard::SiteView& site) const {

@@ -42,6 +42,8 @@ struct Context {
   // The one that runs. Not on a stack, which a crash may unwind before the fibers that wait on it.
   std::shared_ptr<Session> session = {};
 
+  uint64_t draw_owner() const { return runtime.secure_u64() | 1U; }  // for a fork
+  bool leads() const { return local.leader(0) == origin.node && !stopping.cancelled(); }
   WallTime now() const { return local.cluster_time(runtime.clock()); }
   Instant deadline() const { return after(runtime.clock(), kLocalTime); }
 
@@ -64,6 +66,8 @@ struct Context {
   Status change_record(shard::SiteView& site, shard::SiteRecord record) const {
     return change(site, {.record = std::move(record)});
   }
+  // The same, and returns when all shards have the new role.
+  Status change_role(shard::SiteView& site, shard::ChangeSite change) const;
   // Returns when all shards have the record's revision.
   Status settle(const shard::SiteView& site) const;
 

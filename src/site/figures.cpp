@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "base/text/text.h"
 #include "base/text/utc.h"
 #include "observe/log.h"
 
@@ -67,6 +68,14 @@ boost::json::object without_nulls(const boost::json::object& members) {
   return out;
 }
 
+boost::json::value json_of(const shard::Unreadable& unreadable) {
+  if (unreadable.count == 0) return {};
+  boost::json::array names;
+  for (const std::string& each : unreadable.names)
+    names.push_back(json_of(each));
+  return boost::json::object{{"count", unreadable.count}, {"examples", std::move(names)}};
+}
+
 boost::json::value json_of(const shard::Verification& last, uint64_t asked) {
   if (asked == 0) return {};
   // The standby may not have begun yet.
@@ -78,7 +87,8 @@ boost::json::value json_of(const shard::Verification& last, uint64_t asked) {
                         {"ended", json_of(shown.ended)},
                         {"items", shown.items},
                         {"differences", shown.differences},
-                        {"examples", std::move(examples)}});
+                        {"examples", std::move(examples)},
+                        {"unreadable", json_of(shown.unreadable)}});
 }
 
 }  // namespace
@@ -98,6 +108,7 @@ Figures figures_of(const shard::SiteView& site, WallTime now) {
     out.waiting_bytes = feed.written - std::min(feed.written, moment.written);
     out.waiting_changes = feed.changes - std::min(feed.changes, moment.changes);
   }
+  if (!record.key.empty()) out.other = site.other;
   if (!out.paired) return out;
   if (moment.exists()) out.lag = std::max(now - moment.local, Duration(0));
   if (measured) out.feed_room = feed.limit - std::min(feed.limit, feed.fullest);
@@ -106,6 +117,15 @@ Figures figures_of(const shard::SiteView& site, WallTime now) {
   out.other_keys = site.report.other_keys;
   out.stops_writes = record.max_lag != Duration(0) && out.lag > record.max_lag;
   return out;
+}
+
+std::string in_words(const shard::Unreadable& unreadable) {
+  std::vector<std::string> names;
+  for (const std::string& each : unreadable.names)
+    names.push_back('"' + observe::json_safe(each) + '"');
+  if (!names.empty() && names.size() < unreadable.count) names.emplace_back("and more");
+  const std::string count = with_noun(unreadable.count, "object");
+  return names.empty() ? count : count + " (" + join(names, ", ") + ")";
 }
 
 boost::json::object to_json(const shard::SiteView& site, WallTime now) {
@@ -137,6 +157,7 @@ boost::json::object to_json(const shard::SiteView& site, WallTime now) {
       {"max_lag_s", has_peer ? to_seconds(record.max_lag) : 0},
       {"bytes_per_s", has_peer ? record.bytes_per_s : 0},
       {"problem", json_of(site.report.problem)},
+      {"unreadable_at_other_site", json_of(figures.other.unreadable)},
       {"last_failure", json_of(record.failure)},
       {"verification",
        is_standby ? json_of(site.report.verification, record.verify) : boost::json::value()}};

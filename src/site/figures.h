@@ -23,10 +23,14 @@ struct Figures {
   std::optional<uint64_t> feed_room;  // bytes that the fullest shard can still record
   uint64_t feed_limit = 0;
   bool overflowed = false;
-  bool other_keys = false;    // known only at the standby
-  bool stops_writes = false;  // the lag exceeds `max_lag`
+  bool other_keys = false;            // known only at the standby
+  bool stops_writes = false;          // the lag exceeds `max_lag`
+  shard::OtherSiteReport other = {};  // while it has a partner
 };
 Figures figures_of(const shard::SiteView& site, WallTime now);
+
+// Such as `2 objects ("a/b", "a/c")`.
+std::string in_words(const shard::Unreadable& unreadable);
 
 // As GET /v1/site answers.
 boost::json::object to_json(const shard::SiteView& site, WallTime now);

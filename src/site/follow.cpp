@@ -6,7 +6,7 @@
 #include "site/figures.h"
 #include "site/link.h"
 #include "site/lost.h"
-#include "site/peer_service.h"
+#include "site/roles.h"
 
 namespace drumlin::site {
 namespace {
@@ -82,9 +82,14 @@ class Follower {
     if (!empty.is(Code::kFailedPrecondition)) DRUMLIN_TRY(empty);
     // It may be a former primary that has not heard of the promotion.
     if (record.epoch != 0 && !record.pair.empty()) {
-      DRUMLIN_ASSIGN(const Enrolled other, ask(/*has_data=*/true, false, /*dry_run=*/true));
+      DRUMLIN_ASSIGN(const Enrolled other,
+                     ask(request_of(/*has_data=*/true, false, /*dry_run=*/true)));
       if (other.epoch > record.epoch) {
-        DRUMLIN_TRY(fence_self(c_, site_, other.epoch, other.kept));
+        if (other.kept.shards.size() != c_.shards.shards()) {
+          return {Code::kFailedPrecondition,
+                  "the other site does not know which moment it has kept"};
+        }
+        DRUMLIN_TRY(c_.change_role(site_, fence(site_, other.epoch, other.kept)));
         return fail_back();
       }
     }
@@ -118,28 +123,16 @@ class Follower {
 
   // The cluster is frozen first, so that no write arrives between the check and the copying.
   Status begin() {
-    shard::SiteRecord record = site_.record;
-    // After a failure the primary may know the name already.
-    if (record.pair.empty() || record.epoch != 0)
-      record.pair = hex(c_.runtime.secure_bytes(kPairBytes));
-    record.role = SiteRole::kFrozen;
-    record.step = SiteStep::kEnrolling;
-    record.key.clear();
-    record.max_lag = {};
-    record.bytes_per_s = 0;
-    DRUMLIN_TRY(c_.change_record(site_, std::move(record)));
+    const std::string pair = hex(c_.runtime.secure_bytes(kPairBytes));
+    DRUMLIN_TRY(c_.change(site_, begin_enrolment(site_, primary_, pair)));
     // A cluster that has just started may have got its feature level only for that change.
     site_.level = std::max(site_.level, c_.local.level_of(c_.origin.node).value_or(0));
     Status done = c_.settle(site_);
     if (done.ok()) done = check_empty(c_);
     if (done.ok()) done = enrol(/*has_data=*/false, /*refills=*/true);
     if (done.ok()) return {};
-    record = site_.record;
-    record.role = SiteRole::kAlone;
-    record.step = SiteStep::kNone;
     // If this fails, the leader of shard 0 does it later.
-    if (site_.record.role == SiteRole::kFrozen && c_.change_record(site_, std::move(record)).ok())
-      c_.settle(site_).ignore();
+    if (site_.record.step == SiteStep::kEnrolling) c_.change_role(site_, thaw(site_)).ignore();
     return done;
   }
 
@@ -166,13 +159,17 @@ class Follower {
     return record;
   }
 
-  Result<Enrolled> ask(bool has_data, bool refills, bool dry_run) const {
+  Enrol request_of(bool has_data, bool refills, bool dry_run) const {
     const shard::SiteRecord record = with_link();
     const Duration lag =
         refills ? Duration(0) : figures_of(site_, c_.now()).lag.value_or(Duration(0));
-    auto answer = Link(c_, record)
-                      .ask(Enrol{dry_run, has_data, refills, record.epoch, c_.shards.shards(),
-                                 site_.level, c_.settings.ring, own_, record.max_lag, lag, kept_});
+    return {dry_run,     has_data,         refills, record.epoch,   c_.shards.shards(),
+            site_.level, c_.settings.ring, own_,    record.max_lag, lag,
+            kept_,       site_.record.peer};
+  }
+
+  Result<Enrolled> ask(const Enrol& request) const {
+    auto answer = Link(c_, with_link()).ask(request);
     if (answer.ok()) return answer;
     if (answer.is(Code::kUnavailable)) {
       return Status(Code::kUnavailable, answer.status().message() +
@@ -183,7 +180,14 @@ class Follower {
   }
 
   Status enrol(bool has_data, bool refills) {
-    DRUMLIN_ASSIGN(const Enrolled primary, ask(has_data, refills, /*dry_run=*/false));
+    const Enrol request = request_of(has_data, refills, /*dry_run=*/false);
+    // If the answer is lost, the primary may obey the longer limit, and a promotion must too.
+    if (site_.record.max_lag != Duration(0) && request.max_lag > site_.record.max_lag) {
+      shard::SiteRecord record = site_.record;
+      record.max_lag = request.max_lag;
+      DRUMLIN_TRY(c_.change_record(site_, std::move(record)));
+    }
+    DRUMLIN_ASSIGN(const Enrolled primary, ask(request));
     // A shard that is still frozen would take its horizon for an entry that it has copied.
     if (!primary.horizons.empty()) {
       DRUMLIN_TRY(c_.each_shard([&](uint32_t number) -> Status {
@@ -198,27 +202,7 @@ class Follower {
     DRUMLIN_ASSIGN(site_, c_.read_site());
     if (site_.record.role != before.role || site_.record.step != before.step)
       return {Code::kUnavailable, "the role of this site has changed meanwhile: try again"};
-    shard::ChangeSite change{.record = with_link(), .contact = true};
-    shard::SiteRecord& record = *change.record;
-    // After a promotion, the primary's log is not the one that this site has followed.
-    refills = refills || primary.epoch != record.epoch;
-    record.role = SiteRole::kStandby;
-    record.step = SiteStep::kNone;
-    record.epoch = primary.epoch;
-    record.failure.clear();
-    change.report = site_.report;
-    change.report->problem.clear();
-    if (refills) {
-      ++record.fill;
-      record.verify = 0;
-      change.moment = shard::SiteMoment{.serial = site_.moment.serial + 2};
-      change.cut.emplace();
-      for (const shard::LogMark& horizon : primary.horizons)
-        change.cut->shards.push_back({.at = horizon});
-      change.report = shard::SiteReport{
-          .feed = {}, .comparing = c_.shards.shards(), .problem = {}, .verification = {}};
-    }
-    DRUMLIN_TRY(c_.change(site_, std::move(change)));
+    DRUMLIN_TRY(c_.change(site_, become_standby(site_, with_link(), request, primary)));
     c_.observer.log.info("site", "following a primary",
                          {{"primary", router::addresses_of_peer(site_.record)}});
     return {};

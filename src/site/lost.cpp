@@ -4,6 +4,7 @@
 #include "base/text/utc.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/site/items.h"
+#include "shard/site/rights.h"
 #include "store/version_id.h"
 
 namespace drumlin::site {
@@ -15,7 +16,11 @@ struct LostCursor {
   uint32_t shard = 0;
   uint64_t after = 0;
   std::string last;
-  void fields(auto& a) { a(shard, after, last); }
+  bool revocations = false;  // a first pass over shard 0 lists only those
+  void fields(auto& a) {
+    a(shard, after, last);
+    a.added(1, revocations);
+  }
 };
 
 void name_bucket(boost::json::object& out, std::string_view stored) {
@@ -31,12 +36,7 @@ Result<std::optional<boost::json::object>> describe_lost(const shard::SiteItem& 
                                                          const shard::Cut::Shard& kept) {
   const shard::ItemKind kind = shard::kind_of_item(item.name);
   boost::json::object out{{"time", rfc3339(item.time)}};
-  const shard::Keys catalogue(0, 0);
-  if (item.name.starts_with(shard::item_of_row(catalogue.key_use(""))))
-    return std::optional<boost::json::object>();
-  if (kind == shard::ItemKind::kUsers) {
-    out["change"] = "users";
-  } else if (kind == shard::ItemKind::kBucketRecord) {
+  if (kind == shard::ItemKind::kBucketRecord) {
     out["change"] = item.value ? "bucket" : "bucket_deleted";
     name_bucket(out, std::string_view(item.name).substr(1));
   } else if (kind == shard::ItemKind::kVersion) {
@@ -61,14 +61,29 @@ Result<std::optional<boost::json::object>> describe_lost(const shard::SiteItem& 
   return std::optional(std::move(out));
 }
 
-// One change of a user or a bucket writes several rows, or takes several entries.
+Status add_changes_of_rights(const shard::SiteItem& item, bool revocations,
+                             boost::json::array& out) {
+  DRUMLIN_ASSIGN(const auto changes, shard::changes_of_rights(item));
+  for (const shard::RightsChange& each : changes) {
+    if (each.revokes != revocations) continue;
+    boost::json::object change{
+        {"time", rfc3339(item.time)}, {"change", "users"},
+        {"kind", each.kind},          {"name", observe::json_safe(each.name)},
+        {"what", each.what},          {"revokes", each.revokes}};
+    if (!each.subject.empty()) change["subject"] = observe::json_safe(each.subject);
+    out.emplace_back(std::move(change));
+  }
+  return {};
+}
+
+// One change of a bucket takes several entries.
 bool repeats(boost::json::object change, const boost::json::object& before) {
   change["time"] = before.at("time");
   return change == before;
 }
 
 Result<LostCursor> parse_cursor(std::string_view text, uint32_t shards) {
-  if (text.empty()) return LostCursor();
+  if (text.empty()) return LostCursor{.last = {}, .revocations = true};
   std::string bytes;
   if (!base64url_decode(text, bytes)) bytes.clear();
   auto cursor = decode_value<LostCursor>(bytes, "cursor");
@@ -102,12 +117,14 @@ Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& s
     }
     complete = complete && page.state != shard::SitePage::State::kGap;
     for (const shard::SiteItem& item : page.items) {
+      DRUMLIN_TRY(add_changes_of_rights(item, at.revocations, changes));
+      if (at.revocations) continue;
       DRUMLIN_ASSIGN(auto change, describe_lost(item, of_shard));
       if (change && (changes.empty() || !repeats(*change, changes.back().as_object())))
         changes.emplace_back(std::move(*change));
     }
-    at = page.more ? LostCursor{at.shard, page.through.index, page.last}
-                   : LostCursor{at.shard + 1, 0, {}};
+    at = page.more ? LostCursor{at.shard, page.through.index, page.last, at.revocations}
+                   : LostCursor{at.shard + (at.revocations ? 0 : 1), 0, {}};
   }
   boost::json::object out{{"as_of", rfc3339(site.moment.time)},
                           {"complete", complete},

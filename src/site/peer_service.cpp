@@ -5,28 +5,18 @@
 #include <algorithm>
 
 #include "router/objects/body_reader.h"
+#include "router/tier_census.h"
+#include "site/greetings.h"
 #include "site/link.h"
+#include "site/roles.h"
 
 namespace drumlin::site {
 namespace {
 
 using shard::SiteRole;
-using shard::SiteStep;
 
 Status cannot(std::string why) {
   return {Code::kFailedPrecondition, std::move(why)};
-}
-
-// A primary that is frozen for a switch still serves its standby.
-Status check_is_primary(const shard::SiteRecord& record, uint64_t epoch) {
-  const bool serves = record.role == SiteRole::kPrimary ||
-                      (record.role == SiteRole::kFrozen && record.step == SiteStep::kSwitching);
-  if (serves && record.epoch == epoch) return {};
-  if (record.role == SiteRole::kFrozen)
-    return {Code::kUnavailable, "the sites are changing their roles"};
-  if (record.role == SiteRole::kAlone)
-    return cannot("it has no standby any more: run `drumlin admin site follow` again");
-  return cannot(fmt::format("it is not the primary of epoch {}", epoch));
 }
 
 Status check_level(const shard::SiteView& site, uint32_t of_standby) {
@@ -44,32 +34,11 @@ class PeerService {
 
   Result<Enrolled> on(const Enrol& request) const {
     DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
-    DRUMLIN_TRY(check_enrolment(site, request));
+    DRUMLIN_TRY(check_standby(site, request));
     if (request.kept) DRUMLIN_TRY(check_still_has(*request.kept));
-    shard::SiteRecord record = site.record;
-    Enrolled out{std::max<uint64_t>(record.epoch, 1), {}};
-    if (record.role == SiteRole::kAlone) out.kept = site.cut;
+    Enrolled out = answer_to_enrolment(site, pair_);
     if (request.dry_run) return out;
-    shard::ChangeSite change{.contact = true};
-    if (request.refills || record.role != SiteRole::kPrimary) {
-      change.moment = shard::SiteMoment{.serial = site.moment.serial};
-      change.cut.emplace();
-      change.report.emplace();
-    }
-    if (request.refills) ++record.fill;
-    if (record.role != SiteRole::kPrimary || request.refills)
-      record.attempt = 0;  // it may be of its own switch
-    record.role = SiteRole::kPrimary;
-    record.step = SiteStep::kNone;
-    record.epoch = out.epoch;
-    record.pair = pair_;
-    record.key = key_;
-    if (!request.own.empty()) record.peer = request.own;
-    record.max_lag = request.max_lag;
-    record.failure.clear();
-    change.record = std::move(record);
-    DRUMLIN_TRY(c_.change(site, std::move(change)));
-    DRUMLIN_TRY(c_.settle(site));
+    DRUMLIN_TRY(c_.change_role(site, accept_standby(site, pair_, key_, request)));
     if (request.has_data && (request.refills || request.epoch != out.epoch)) {
       DRUMLIN_ASSIGN(const shard::Cut cut, c_.cuts.take(c_.deadline(), &c_.stopping));
       for (const shard::Cut::Shard& each : cut.shards)
@@ -121,17 +90,11 @@ class PeerService {
   }
 
   Result<OfferedCut> on(const Freeze& request) const {
-    DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
-    DRUMLIN_TRY(check_is_primary(site.record, request.epoch));
-    shard::SiteRecord record = site.record;
-    if (record.role != SiteRole::kFrozen || record.attempt != request.attempt) {
-      if (request.attempt <= record.attempt)
-        return cannot("it has waited too long for the standby, and takes writes again");
-      DRUMLIN_TRY(Link(c_, record).check_way_back());
-      record.role = SiteRole::kFrozen;
-      record.step = SiteStep::kSwitching;
-      record.attempt = request.attempt;
-      DRUMLIN_TRY(c_.change_record(site, std::move(record)));
+    DRUMLIN_ASSIGN(shard::SiteView site, read_as_partner());
+    DRUMLIN_ASSIGN(auto change, freeze(site, request));
+    if (change) {
+      DRUMLIN_TRY(Link(c_, site.record).check_way_back());
+      DRUMLIN_TRY(c_.change(site, std::move(*change)));
       c_.runtime.probe("site.frozen");
       c_.observer.log.info("site", "taking no writes, for a switch of the roles");
     }
@@ -141,44 +104,22 @@ class PeerService {
   }
 
   Result<Nothing> on(const Yield& request) const {
-    DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
-    shard::SiteRecord record = site.record;
-    // The sender must not take a later epoch for a refusal, and follow a standby.
-    if (record.epoch > request.epoch && record.role == SiteRole::kStandby) return Nothing{};
-    if (record.epoch > request.epoch) return Status(Code::kUnavailable, "it has been promoted");
-    if (record.role != SiteRole::kFrozen || record.step != SiteStep::kSwitching ||
-        record.attempt != request.attempt) {
-      return cannot("it has waited too long for the standby, and takes writes again");
-    }
+    DRUMLIN_ASSIGN(shard::SiteView site, read_as_partner());
+    DRUMLIN_ASSIGN(auto change, step_down(site, request, c_.now()));
+    if (!change) return Nothing{};
     if (request.start.shards.size() != c_.shards.shards())
       return Status(Code::kInvalidArgument, "a cut of another number of shards");
-    record.role = SiteRole::kStandby;
-    record.step = SiteStep::kNone;
-    ++record.epoch;
-    ++record.fill;
-    const shard::Cut& start = request.start;
-    const shard::SiteMoment moment{.time = start.time,
-                                   .local = c_.now(),
-                                   .written = start.written,
-                                   .changes = start.changes,
-                                   .serial = site.moment.serial + 1,
-                                   .published = c_.now()};
-    DRUMLIN_TRY(c_.change(site, {.record = std::move(record),
-                                 .moment = moment,
-                                 .cut = start,
-                                 .report = shard::SiteReport(),
-                                 .contact = true}));
+    DRUMLIN_TRY(c_.change(site, std::move(*change)));
     c_.runtime.probe("site.yielded");
     c_.observer.log.info("site", "this cluster is the standby now", {{"epoch", site.record.epoch}});
     return Nothing{};
   }
 
   Result<Nothing> on(const FencePeer& request) const {
-    DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
-    if (site.record.epoch > request.epoch)
-      return Status(Code::kUnavailable, "it has a later epoch, and will fence this site");
-    if (site.record.epoch < request.epoch) {
-      DRUMLIN_TRY(fence_self(c_, site, request.epoch, request.kept));
+    DRUMLIN_ASSIGN(shard::SiteView site, read_as_partner());
+    DRUMLIN_ASSIGN(auto change, obey_promotion(site, request));
+    if (change) {
+      DRUMLIN_TRY(c_.change_role(site, std::move(*change)));
     } else if (site.record.role == SiteRole::kFenced) {
       DRUMLIN_TRY(c_.settle(site));
     }
@@ -186,10 +127,40 @@ class PeerService {
   }
 
   Result<Nothing> on(const Withdraw& request) const {
-    DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
+    DRUMLIN_ASSIGN(shard::SiteView site, read_as_partner());
     DRUMLIN_TRY(check_is_primary(site.record, request.epoch));
-    DRUMLIN_TRY(forget_standby(c_, site));
+    DRUMLIN_TRY(c_.change_role(site, forget_partner(site, c_.draw_owner())));
+    c_.observer.log.info("site", "detached from the other site");
     return Nothing{};
+  }
+
+  Result<Standing> on(const Greet& request) const {
+    return answer_greeting(c_, pair_, request.standing);
+  }
+
+  Result<std::string> on(const ReadPlace& request) const {
+    DRUMLIN_TRY(check_shard(request.shard));
+    DRUMLIN_ASSIGN(auto found,
+                   c_.ask<shard::FoundPart>(request.shard, shard::FindPart{request.place}));
+    if (!found.bytes.empty()) return std::move(found.bytes);
+    const shard::SourcePart part = found.large.value_or(shard::SourcePart());
+    const uint64_t first = uint64_t{request.chunk} * part.part.chunk_bytes;
+    if (first >= part.stored_bytes) return Status(Code::kNotFound, "it has no such version");
+    const replica::ReadChunk wanted{
+        {request.shard, part.part.body, request.chunk},
+        0,
+        std::min<uint64_t>(part.part.chunk_bytes, part.stored_bytes - first)};
+    DRUMLIN_ASSIGN(const Blob bytes,
+                   c_.bodies.read(wanted, c_.deadline(), part.stored_bytes - first));
+    return std::string(bytes.view());
+  }
+
+  Result<router::TierCensus> on(const CountTier& request) const {
+    DRUMLIN_ASSIGN(const shard::SiteView site, c_.gate.read(c_.deadline()));
+    if (!site.record.follows()) return cannot("this is not the standby");
+    if (site.moment.time <= request.since)
+      return Status(Code::kUnavailable, "it has not caught up");
+    return router::take_census(c_.runtime, c_.shards, request.tier, c_.deadline());
   }
 
   // The shard checks role and epoch.
@@ -212,6 +183,13 @@ class PeerService {
   }
 
  private:
+  // The pair may have ended since the request was authenticated.
+  Result<shard::SiteView> read_as_partner() const {
+    DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
+    if (site.record.pair == pair_ && site.record.key == key_) return site;
+    return cannot("it is no longer paired with this cluster");
+  }
+
   Status check_shard(uint32_t shard) const {
     return shard < c_.shards.shards() ? Status() : Status(Code::kInvalidArgument, "no such shard");
   }
@@ -231,12 +209,8 @@ class PeerService {
     });
   }
 
-  Status check_enrolment(const shard::SiteView& site, const Enrol& request) const {
-    const shard::SiteRecord& record = site.record;
-    const bool known = record.pair == pair_;
-    if (known && record.step == SiteStep::kEnrolling) return cannot("this is the cluster itself");
-    if (!takes_writes(record.role))
-      return cannot("it is no primary: `drumlin admin site status` there names the one to follow");
+  Status check_standby(const shard::SiteView& site, const Enrol& request) const {
+    DRUMLIN_TRY(check_takes_standby(site, pair_));
     if (request.shards != c_.shards.shards()) {
       return cannot(fmt::format(
           "it has {} shards, and this cluster {}: create the standby with the same cluster.shards",
@@ -244,28 +218,9 @@ class PeerService {
     }
     if (request.ring != c_.settings.ring)
       return cannot("it has other encryption keys: give both sites the same encryption.key_file");
-    if (request.has_data && !known) {
-      return cannot(
-          "the data of this cluster did not come from it, and would be deleted: a new standby must "
-          "be an empty cluster");
-    }
-    if (!known && (record.role == SiteRole::kPrimary || record.step == SiteStep::kFencing)) {
-      return cannot("it can have one standby, and is paired with " +
-                    router::addresses_of_peer(record) +
-                    ". To give that up, run `drumlin admin site detach` at the primary");
-    }
-    if (request.has_data && request.epoch > record.epoch)
-      return cannot("it is a former primary: let it follow this cluster instead");
-    const bool obeys_already = record.role == SiteRole::kPrimary && record.max_lag != Duration(0);
-    if (!obeys_already && request.max_lag != Duration(0) && request.lag > request.max_lag) {
-      return cannot(
-          "it would stop its writes until this standby has caught up: follow with --max-lag 0 "
-          "first");
-    }
+    DRUMLIN_TRY(check_enrolment(site, pair_, request));
     for (const std::string& url : request.own)
       DRUMLIN_TRY(parse_site_url(url).status());
-    if (request.own.empty() && (!known || record.peer.empty()))
-      return cannot("it does not know the address of this cluster: name it with --own-url");
     return check_level(site, request.level);
   }
 
@@ -297,7 +252,15 @@ Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   };
   if (fits(c.gate.known().record)) return c.gate.known().record.key;
   DRUMLIN_ASSIGN(const shard::SiteView site, c.gate.read(c.deadline()));
-  return fits(site.record) ? Result<std::string>(site.record.key) : stranger;
+  if (fits(site.record)) return site.record.key;
+  if (site.record.revision == 0 ||
+      !envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Greet>))) {
+    return stranger;
+  }
+  DRUMLIN_ASSIGN(const shard::SiteView whole, c.read_site());
+  const shard::FormerSite* const former = find_former(whole, envelope.pair);
+  if (former == nullptr || !envelope.is_signed_with(former->key)) return stranger;
+  return former->key;
 }
 
 }  // namespace
@@ -323,38 +286,6 @@ Result<std::string> answer_peer(Context& c, std::string_view bytes) {
   std::string out = encode_answer(std::move(answer));
   out.append("\n").append(request.ok() ? change_of_roles(*request) : "");
   return out;
-}
-
-Status fence_self(const Context& c, shard::SiteView& site, uint64_t epoch, const shard::Cut& kept) {
-  if (kept.shards.size() != c.shards.shards())
-    return {Code::kFailedPrecondition, "the other site does not know which moment it has kept"};
-  shard::SiteRecord record = site.record;
-  record.role = SiteRole::kFenced;
-  record.step = SiteStep::kNone;
-  record.epoch = epoch;
-  const shard::SiteMoment moment{.time = kept.time, .serial = site.moment.serial};
-  DRUMLIN_TRY(c.change(
-      site, {.record = std::move(record), .moment = moment, .cut = kept, .contact = true}));
-  c.observer.log.warn("site", "the standby was promoted: this cluster takes no more writes",
-                      {{"epoch", epoch}});
-  return c.settle(site);
-}
-
-Status forget_standby(const Context& c, shard::SiteView& site) {
-  shard::SiteRecord record = site.record;
-  // A promoted site keeps its cut, with which the former primary can fence itself.
-  const bool was_primary = record.role != SiteRole::kAlone;
-  record.role = SiteRole::kAlone;
-  record.step = SiteStep::kNone;
-  record.key.clear();
-  shard::ChangeSite change{.record = std::move(record), .report = shard::SiteReport()};
-  if (was_primary) {
-    change.moment = shard::SiteMoment{.serial = site.moment.serial};
-    change.cut.emplace();
-  }
-  DRUMLIN_TRY(c.change(site, std::move(change)));
-  c.observer.log.info("site", "detached from the other site");
-  return c.settle(site);
 }
 
 }  // namespace drumlin::site

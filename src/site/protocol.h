@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "base/one_of.h"
+#include "router/tier_census.h"
 #include "shard/site/types.h"
+#include "shard/tiers/types.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::site {
@@ -25,12 +27,48 @@ struct Nothing {
   void fields(auto& /*a*/) {}
 };
 
+// What a site says about itself to another that it is, or was, paired with.
+struct Standing {
+  // What the receiver is to the sender.
+  enum class Relation : uint8_t { kPartner, kSuperseded, kDetached };
+  std::string cluster;                             // its id
+  shard::SiteRole role = shard::SiteRole::kAlone;  // these three: as in SiteRecord
+  uint64_t epoch = 0;
+  uint64_t owner = 0;
+  Relation relation = Relation::kPartner;
+  uint64_t parted_at = 0;           // unless it is the partner: as FormerSite::epoch
+  shard::Cut kept = {};             // the same
+  shard::FormerSites formers = {};  // only for its standby
+  shard::Unreadable unreadable = {};
+  bool operator==(const Standing&) const = default;
+  void fields(auto& a) {
+    a(cluster, role, epoch, owner, relation, parted_at, kept, formers, unreadable);
+  }
+};
+constexpr bool is_valid(Standing::Relation relation) {
+  return relation <= Standing::Relation::kDetached;
+}
+
+// Each site sends this to its partner, and one that takes writes to its former ones too. It is the
+// only request that their keys still open.
+struct Greet {
+  using Answer = Standing;
+  Standing standing;
+  void fields(auto& a) { a(standing); }
+};
+
 struct Enrolled {
   uint64_t epoch = 0;
   shard::Cut kept;  // at its promotion, unless it has had a standby since
   // For a sender that compares its data anew: where the logs of the shards end.
   std::vector<shard::LogMark> horizons = {};
-  void fields(auto& a) { a(epoch, kept, horizons); }
+  uint64_t owner = 0;  // these two: as in Standing
+  shard::FormerSites formers = {};
+  void fields(auto& a) {
+    a(epoch, kept, horizons);
+    a.added(1, owner);
+    a.added(2, formers);
+  }
 };
 // Makes the receiver the primary of the sender. kFailedPrecondition says why it cannot be.
 struct Enrol {
@@ -47,8 +85,10 @@ struct Enrol {
   Duration lag{};  // of the moment that the sender keeps
   // Of a former primary that gives up nothing: the cut that the receiver must still have.
   std::optional<shard::Cut> kept = {};
+  std::vector<std::string> partner = {};  // the URLs that the sender has stored for its pair
   void fields(auto& a) {
     a(dry_run, has_data, refills, epoch, shards, level, ring, own, max_lag, lag, kept);
+    a.added(1, partner);
   }
 };
 
@@ -120,7 +160,7 @@ struct Withdraw {
   void fields(auto& a) { a(epoch); }
 };
 
-// The answer is an encoded shard::SitePage, which the sender must keep while it uses the items.
+// The answer is the shard's. The sender must keep a shard::SitePage while it uses the items.
 template <typename Query>
 struct AskShard {
   using Answer = std::string;
@@ -140,10 +180,28 @@ struct ReadChunk {
   void fields(auto& a) { a(epoch, shard, body, number, size); }
 };
 
+// A chunk of a version, or its whole inline body, in any role. kNotFound, kCorrupt.
+struct ReadPlace {
+  using Answer = std::string;
+  uint32_t shard = 0;
+  shard::BodyPlace place;
+  uint32_t chunk = 0;
+  void fields(auto& a) { a(shard, place, chunk); }
+};
+
+// From a primary. kUnavailable: the standby does not show `since` yet.
+struct CountTier {
+  using Answer = router::TierCensus;
+  std::string tier;
+  WallTime since{};
+  void fields(auto& a) { a(tier, since); }
+};
+
 // The index is the kind on the wire: append only.
-using Request = OneOf<Enrol, Ping, GetReport, NextCut, Freeze, Yield, FencePeer, Withdraw,
-                      AskShard<shard::ReadSiteFeed>, AskShard<shard::CompareItems>,
-                      AskShard<shard::FetchBody>, ReadChunk>;
+using Request =
+    OneOf<Enrol, Ping, GetReport, NextCut, Freeze, Yield, FencePeer, Withdraw,
+          AskShard<shard::ReadSiteFeed>, AskShard<shard::CompareItems>, AskShard<shard::FetchBody>,
+          ReadChunk, Greet, ReadPlace, CountTier, AskShard<shard::FindTierObjects>>;
 
 struct Envelope {
   std::string pair;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/backoff.h"
+#include "site/roles.h"
 
 namespace drumlin::site {
 namespace {
@@ -14,10 +15,6 @@ using shard::SiteStep;
 constexpr Duration kWatchEvery = 25ms;
 constexpr Duration kWatchWithoutSite = 250ms;
 constexpr Duration kSurveyEvery = 1s;
-
-bool leads(const Context& c) {
-  return c.local.leader(0) == c.origin.node && !c.stopping.cancelled();
-}
 
 Status report_problem(Session& s, const Status& failure) {
   shard::SiteReport report = s.site.report;
@@ -30,12 +27,9 @@ Status report_problem(Session& s, const Status& failure) {
 Status thaw_later(Session& s) {
   const bool enrols = s.site.record.step == SiteStep::kEnrolling;
   if (!s.wait_for(enrols ? 4 * kFrozenFor : kFrozenFor)) return {};
-  shard::SiteRecord record = s.site.record;
-  record.role = enrols ? SiteRole::kAlone : SiteRole::kPrimary;
-  record.step = SiteStep::kNone;
   s.c.runtime.probe("site.thawed");
   s.c.observer.log.warn("site", "the change of roles was not completed: taking writes again");
-  return s.change({.record = std::move(record)});
+  return s.change(thaw(s.site));
 }
 
 // Only the primary knows whether it has stepped down, so this site asks until it answers.
@@ -43,32 +37,21 @@ Status take_over_from_primary(Session& s) {
   Context& c = s.c;
   DRUMLIN_ASSIGN(const shard::Cut start, c.cuts.take(c.deadline(), &s.ended));
   c.runtime.probe("site.yielding");
-  shard::SiteRecord record = s.site.record;
-  record.step = SiteStep::kNone;
+  const shard::SiteRecord& record = s.site.record;
   for (Backoff backoff(2s, 50ms);;) {
     const Status yielded = s.link.ask(Yield{record.epoch, record.attempt, start}).status();
     if (yielded.ok()) break;
     // A site that no longer accepts the key was detached.
     if (yielded.is(Code::kFailedPrecondition) || yielded.is(Code::kPermissionDenied)) {
       c.runtime.probe("site.yield_refused");
-      record.role = SiteRole::kStandby;
-      record.failure = yielded.message();
-      return s.change({.record = std::move(record)});
+      return s.change(give_up_step(s.site, yielded.message()));
     }
     DRUMLIN_TRY(report_problem(s, yielded));
     if (!s.wait_for(backoff.next())) return {};
   }
-  record.role = SiteRole::kPrimary;
-  ++record.epoch;
   c.runtime.probe("site.switched");
-  c.observer.log.info("site", "this cluster is the primary now", {{"epoch", record.epoch}});
-  const shard::SiteMoment moment{start.time, start.time, start.written, start.changes,
-                                 s.site.moment.serial};
-  return s.change({.record = std::move(record),
-                   .moment = moment,
-                   .cut = start,
-                   .report = shard::SiteReport(),
-                   .contact = true});
+  c.observer.log.info("site", "this cluster is the primary now", {{"epoch", record.epoch + 1}});
+  return s.change(end_switch(s.site, start));
 }
 
 Status fence_former_primary(Session& s) {
@@ -81,13 +64,9 @@ Status fence_former_primary(Session& s) {
     DRUMLIN_TRY(report_problem(s, fenced));
     if (!s.wait_for(backoff.next())) return {};
   }
-  shard::SiteRecord record = s.site.record;
-  record.step = SiteStep::kNone;
-  shard::SiteReport report = s.site.report;
-  report.problem.clear();
   s.c.runtime.probe("site.fenced");
   s.c.observer.log.info("site", "the former primary takes no more writes");
-  return s.change({.record = std::move(record), .report = std::move(report), .contact = true});
+  return s.change(end_fencing(s.site));
 }
 
 Status run_role(Session& s) {
@@ -120,7 +99,7 @@ void watch(Session& s) {
   Context& c = s.c;
   Instant next_survey = after(c.runtime.clock(), kLocalTime);
   while (s.wait_for(kWatchEvery)) {
-    if (!leads(c) || c.local.site(0).revision > s.revision()) break;
+    if (!c.leads() || c.local.site(0).revision > s.revision()) break;
     if (c.runtime.clock().now() < next_survey) continue;
     if (has_stray_shard(s)) break;
     next_survey = after(c.runtime.clock(), kSurveyEvery);
@@ -155,7 +134,7 @@ void drive(Context& c) {
   while (c.runtime.sleep_for(pause, &c.stopping).ok() && !c.stopping.cancelled()) {
     const bool has_site = c.local.holds(0) && c.local.site(0).revision != 0;
     pause = has_site ? 4 * kWatchEvery : kWatchWithoutSite;
-    if (!has_site || !leads(c)) continue;
+    if (!has_site || !c.leads()) continue;
     const Status ended = run_session(c);
     if (ended.ok()) backoff.reset();
     pause = ended.ok() ? Duration(1ms) : backoff.next();

@@ -6,8 +6,11 @@
 #include "router/router.h"
 #include "site/figures.h"
 #include "site/follow.h"
+#include "site/greetings.h"
 #include "site/lost.h"
+#include "site/partner_client.h"
 #include "site/peer_service.h"
+#include "site/roles.h"
 #include "site/session.h"
 
 namespace drumlin::site {
@@ -25,34 +28,14 @@ std::string status_json(const shard::SiteView& site, WallTime now) {
   return boost::json::serialize(to_json(site, now)) + "\n";
 }
 
-Status not_here(const shard::SiteView& site, std::string_view command) {
-  const std::string_view role = figures_of(site, {}).role;
-  std::string why = "`site " + std::string(command) + "` is for a standby, and this cluster ";
-  if (role == "none") return {Code::kFailedPrecondition, why + "has no second site"};
-  if (role == "standby") return {Code::kFailedPrecondition, why + "is changing its role"};
-  return {Code::kFailedPrecondition, why + "is " + (role == "fenced" ? "fenced" : "the primary") +
-                                         ": the other site is at " +
-                                         router::addresses_of_peer(site.record)};
-}
-
-Status check_complete(const shard::SiteView& site) {
-  if (site.moment.exists()) return {};
-  return {Code::kFailedPrecondition,
-          "this standby has no complete copy of its primary: see `drumlin admin site status`. If "
-          "the primary is gone for good, `drumlin admin site detach` keeps what the standby had "
-          "before this copy began"};
-}
-
-// Changes the record as `edit` says. The standby's driver may take a new revision meanwhile.
-Result<shard::SiteView> edit_record(
-    const Context& c,
-    const std::function<Status(const shard::SiteView&, shard::SiteRecord&)>& edit) {
+// Stores what `decide` returns. The standby's driver may take a new revision meanwhile.
+Result<SiteView> change_role(const Context& c,
+                             const std::function<Result<ChangeSite>(const SiteView&)>& decide) {
   for (int race = 0;; ++race) {
-    DRUMLIN_ASSIGN(shard::SiteView site, c.read_site());
-    shard::SiteRecord record = site.record;
-    record.failure.clear();
-    DRUMLIN_TRY(edit(site, record));
-    const Status changed = c.change_record(site, std::move(record));
+    DRUMLIN_ASSIGN(SiteView site, c.read_site());
+    DRUMLIN_ASSIGN(ChangeSite change, decide(site));
+    if (!change.record) return site;
+    const Status changed = c.change(site, std::move(change));
     if (changed.ok()) return site;
     if (!changed.is(Code::kAborted) || race == kRaces) return changed;
   }
@@ -101,12 +84,19 @@ Site::Site(Runtime& runtime, observe::Observer observer, router::Origin origin,
     // NOLINTNEXTLINE(modernize-make-unique): an aggregate that cannot be moved
     : context_(new Context{runtime, observer, origin, router.shards(), router.chunks(),
                            router.bodies(), router.cuts(), router.site(), local,
-                           std::move(settings)}) {}
+                           std::move(settings)}),
+      partner_(std::make_unique<PartnerClient>(*context_)) {}
 
 Site::~Site() = default;
 
 void Site::start() {
   context_->runtime.spawn("site", [this] { drive(*context_); });
+  context_->runtime.spawn("site partner", [this] { greet_partner(*context_); });
+  context_->runtime.spawn("former sites", [this] { greet_former_sites(*context_); });
+}
+
+router::OtherSite& Site::other_site() {
+  return *partner_;
 }
 
 void Site::stop() {
@@ -135,34 +125,14 @@ Result<std::string> Site::follow(const Follow& request) {
 
 Result<std::string> Site::switch_roles() {
   Context& c = *context_;
-  DRUMLIN_TRY(edit_record(c, [](const shard::SiteView& site, shard::SiteRecord& record) -> Status {
-                if (record.step == SiteStep::kYielding) return {};
-                const bool goes_on = record.step == SiteStep::kSwitching;
-                if (record.role != SiteRole::kStandby ||
-                    (record.step != SiteStep::kNone && !goes_on))
-                  return not_here(site, "switch");
-                if (site.report.other_keys)
-                  return {Code::kFailedPrecondition,
-                          "the primary has other encryption keys: give both sites the same "
-                          "encryption.key_file"};
-                record.step = SiteStep::kSwitching;
-                // Both sites remember it, so it is above every attempt that either has made.
-                if (!goes_on) record.attempt = std::max(record.attempt + 1, record.revision);
-                return check_complete(site);
-              }).status());
+  DRUMLIN_TRY(change_role(c, begin_switch).status());
   DRUMLIN_ASSIGN(const shard::SiteView site, await_step(c, "switch"));
   return status_json(site, c.now());
 }
 
 Result<std::string> Site::promote() {
   Context& c = *context_;
-  DRUMLIN_TRY(edit_record(c, [](const shard::SiteView& site, shard::SiteRecord& record) -> Status {
-                if (!record.follows() || record.step == SiteStep::kDetaching)
-                  return not_here(site, "promote");
-                record.role = SiteRole::kStandby;
-                record.step = SiteStep::kPromoting;
-                return check_complete(site);
-              }).status());
+  DRUMLIN_TRY(change_role(c, begin_promotion).status());
   DRUMLIN_ASSIGN(const shard::SiteView promoted, await_step(c, "promotion"));
   const auto later = await(c, kFenceTimeout, [](const shard::SiteRecord& record) {
     return record.step != SiteStep::kFencing;
@@ -172,37 +142,24 @@ Result<std::string> Site::promote() {
 
 Result<std::string> Site::detach() {
   Context& c = *context_;
-  DRUMLIN_ASSIGN(shard::SiteView site, c.read_site());
-  const SiteRole role = site.record.role;
-  if (role == SiteRole::kFrozen) {
-    return Status(Code::kFailedPrecondition, "a change of roles is in progress: wait for its end");
-  }
-  if (role == SiteRole::kStandby) {
-    const auto begin = [](const shard::SiteView& now, shard::SiteRecord& record) {
-      const bool may = record.role == SiteRole::kStandby && record.step != SiteStep::kPromoting;
-      record.step = SiteStep::kDetaching;
-      return may ? Status() : not_here(now, "detach");
-    };
-    DRUMLIN_TRY(edit_record(c, begin).status());
+  bool changes = false;
+  DRUMLIN_ASSIGN(SiteView site, change_role(c, [&](const SiteView& now) -> Result<ChangeSite> {
+                   DRUMLIN_ASSIGN(auto change, site::detach(now, c.draw_owner()));
+                   changes = change.has_value();
+                   return std::move(change).value_or(ChangeSite());
+                 }));
+  if (site.record.step == SiteStep::kDetaching) {
     DRUMLIN_ASSIGN(site, await_step(c, "detachment"));
-  } else if (!site.record.key.empty() || role == SiteRole::kFenced ||
-             !site.report.problem.empty()) {
-    // A fenced site that takes writes again has left the pair's history.
-    if (role == SiteRole::kFenced) site.record.pair.clear();
-    DRUMLIN_TRY(forget_standby(c, site));
+  } else if (changes) {
+    c.observer.log.info("site", "detached from the other site");
+    DRUMLIN_TRY(c.settle(site));
   }
   return status_json(site, c.now());
 }
 
 Result<std::string> Site::verify() {
   Context& c = *context_;
-  DRUMLIN_ASSIGN(const shard::SiteView site,
-                 edit_record(c, [](const shard::SiteView& now, shard::SiteRecord& record) {
-                   if (record.role != SiteRole::kStandby || record.step != SiteStep::kNone)
-                     return not_here(now, "verify");
-                   record.verify = std::max(record.verify, now.report.verification.number) + 1;
-                   return check_complete(now);
-                 }));
+  DRUMLIN_ASSIGN(const SiteView site, change_role(c, begin_verification));
   return status_json(site, c.now());
 }
 

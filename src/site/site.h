@@ -10,16 +10,14 @@
 // A shard for which the primary's feed does not reach back far enough is compared first. That one
 // procedure serves the first fill, an overflowed feed, fail-back and `site verify`.
 //
-//   alone --follow--> standby --promote--> alone, and calls the former primary until it is fenced
-//   primary --switch--> frozen --> standby         standby --switch--> frozen --> primary
-//   primary --> fenced --follow--> standby
+// roles.h has the changes of roles, and greetings.h how the sites learn of those that they missed.
 //
 // Invariants:
 //   - A cut has whole transactions, and each write that was answered before one of its own began.
 //   - Reads of a standby show published cuts, and never go back. A promoted site equals one cut.
 //   - The primary drops a change only when it is published, or reports the gap.
 //   - The reported lag is never too low.
-//   - An epoch has one site that takes writes.
+//   - Of the clusters that continue one history and reach each other, one takes writes.
 //   - A switch loses no write. After a promotion each write survives, or is listed by lost().
 //   - No version names two contents, across sites.
 #pragma once
@@ -34,13 +32,15 @@
 #include "observe/observer.h"
 #include "router/origin.h"
 #include "runtime/runtime.h"
+#include "shard/site/record.h"
 
 namespace drumlin::replica {
 class LocalReplicas;
 }
 namespace drumlin::router {
+class OtherSite;
 class Router;
-}
+}  // namespace drumlin::router
 namespace drumlin::tls {
 class Context;
 }
@@ -54,6 +54,9 @@ struct Settings {
   std::function<Result<std::shared_ptr<const tls::Context>>()> read_issuers;
   uint64_t feed_bytes = 0;  // as shard::FeedLimits::site_bytes
   Duration cut_interval = 1s;
+  std::function<std::string()> cluster_id = {};
+  // Asks the nodes of this cluster. Yields.
+  std::function<shard::Unreadable()> find_unreadable = {};
 };
 
 struct Follow {
@@ -67,6 +70,7 @@ struct Follow {
 };
 
 struct Context;
+class PartnerClient;
 
 class Site {
  public:
@@ -79,6 +83,7 @@ class Site {
 
   void start();
   void stop();
+  router::OtherSite& other_site();
 
   // Answers a request of the other site (protocol.h). Yields. kPermissionDenied: it is not signed
   // with the pair's key. Other failures are in the answer. A line follows that, for the audit log:
@@ -98,6 +103,7 @@ class Site {
 
  private:
   const std::unique_ptr<Context> context_;
+  const std::unique_ptr<PartnerClient> partner_;
 };
 
 }  // namespace drumlin::site

@@ -8,12 +8,13 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "site/figures.h"
+#include "site/roles.h"
 #include "site/shard_copier.h"
 
 namespace drumlin::site {
 namespace {
 
-using shard::SiteRole;
 using shard::SiteStep;
 
 constexpr Duration kReportEvery = 1s;
@@ -93,12 +94,14 @@ class Standby {
       const Instant now = c_.runtime.clock().now();
       note_problem(done.status());
       const bool current = done.ok() && *done == Progress::kCurrent;
-      if (freezes && current) return end_step(SiteRole::kFrozen, SiteStep::kYielding, {});
+      if (switches && current) {
+        if (const Status readable = check_readable(); !readable.ok())
+          return give_up(readable.message());
+      }
+      if (freezes && current) return s_.change(begin_yield(s_.site)).ignore();
       if (switches && (done.is(Code::kFailedPrecondition) || now - began > kSwitchTimeout)) {
-        return end_step(SiteRole::kStandby, SiteStep::kNone,
-                        done.ok()
-                            ? "the standby does not catch up: reduce the writes, and try again"
-                            : done.status().message());
+        return give_up(done.ok() ? "the standby does not catch up: reduce the writes, and try again"
+                                 : done.status().message());
       }
       const Duration short_enough = now - began < kSwitchTimeout / 2 ? kShortCycle : kLongCycle;
       freezes = freezes || (switches && current && now - start < short_enough);
@@ -112,12 +115,16 @@ class Standby {
   }
 
   // If this fails, the next session comes to the same point.
-  void end_step(SiteRole role, SiteStep step, std::string failure) {
-    shard::SiteRecord record = s_.site.record;
-    record.role = role;
-    record.step = step;
-    record.failure = std::move(failure);
-    s_.change({.record = std::move(record)}).ignore();
+  void give_up(std::string why) { s_.change(give_up_step(s_.site, std::move(why))).ignore(); }
+
+  // The primary would take this site's rows, and clients could no longer read these objects.
+  Status check_readable() const {
+    const shard::Unreadable unreadable = c_.settings.find_unreadable();
+    if (unreadable.count == 0) return {};
+    return {Code::kFailedPrecondition,
+            "the standby cannot read " + in_words(unreadable) +
+                ". It fetches them from the primary: run `drumlin admin repair` on its nodes, and "
+                "try again. If the primary has lost them too, delete them there"};
   }
 
   void note_problem(const Status& done) {
@@ -153,6 +160,7 @@ class Standby {
     }
     DRUMLIN_TRY(publish(std::move(cut), asked - offer.age));
     if (verified) {
+      report_.verification.unreadable = c_.settings.find_unreadable();
       report_.verification.ended = c_.now();
       verified_to_.clear();
     }
@@ -255,6 +263,7 @@ class Standby {
       // The primary obeys `max_lag` only once it knows of a moment, so it must before a promotion.
       const NextCut confirm{s_.site.record.epoch, c_.local.shard_level(0), cut.time, cut, 0, {}};
       DRUMLIN_TRY(s_.link.ask(confirm).status());
+      moment.published = c_.now();  // a node of the primary may have missed it for `max_lag`
       c_.observer.log.info("site", "the standby has a complete copy");
     }
     moment.time = cut.time;
@@ -289,10 +298,10 @@ class Standby {
 
   Status take_over() {
     DRUMLIN_TRY(complete_publication());
-    shard::SiteRecord record = s_.site.record;
+    const shard::SiteRecord& record = s_.site.record;
     const bool promotes = record.step == SiteStep::kPromoting;
     if (promotes && !s_.site.moment.exists()) {
-      end_step(SiteRole::kStandby, SiteStep::kNone, "a shard of the standby has lost data");
+      give_up("a shard of the standby has lost data");
       return {};
     }
     // By then the primary has stopped its writes, even if its clocks are a little slow.
@@ -301,17 +310,15 @@ class Standby {
         !s_.wait_for(std::max(safe - c_.now(), Duration(0))))
       return {};
     DRUMLIN_TRY(c_.each_shard([&](uint32_t number) { return shards_[number]->drop_staged(); }));
-    record.role = SiteRole::kAlone;
-    record.step = promotes ? SiteStep::kFencing : SiteStep::kNone;
-    ++record.epoch;
-    if (!promotes) record.key = record.pair = {};
     report_.problem = promotes ? "" : withdraw();
     report_.comparing = 0;
     report_.other_keys = report_.other_history = false;
     if (promotes) c_.runtime.probe("site.promoted");
     c_.observer.log.warn("site", "this cluster is no standby any more, and takes writes",
-                         {{"epoch", record.epoch}});
-    return s_.change({.record = std::move(record), .report = report_});
+                         {{"epoch", record.epoch + 1}});
+    ChangeSite change = end_following(s_.site, c_.draw_owner());
+    change.report = report_;
+    return s_.change(std::move(change));
   }
 
   // Returns what the operator must know. A primary that refuses has no standby already.

@@ -251,6 +251,7 @@ auth::Principal UserTable::principal(const shard::UserRecord& user,
   auth::Principal out = auth::Principal::of_user(user.id, user.name);
   if (auth::Rights rights = rights_of(user, claims); rights.govern())
     out.rights = std::make_shared<const auth::Rights>(std::move(rights));
+  out.table_version = version();
   out.manages_own_keys = settings_.own_keys;
   out.account_id = settings_.account_id;
   out.path = path_of(shard::EntityKind::kUser, user.name);

@@ -178,6 +178,13 @@ Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
     const std::string digest = md5_of(client, bytes);
     request.body = bytes;
     request.headers.set("Content-MD5", base64_encode(digest));
+    if (what.checksum) {
+      Request summed = request;
+      summed.headers.set("x-amz-checksum-" + what.checksum->first, what.checksum->second);
+      client.add_request_id(summed.headers);
+      Result<Uploaded> stored = commit(client, what, summed, hex(digest));
+      if (!stored.is(Code::kInvalidArgument) && !stored.is(Code::kUnsupported)) return stored;
+    }
     client.add_request_id(request.headers);
     return commit(client, what, request, hex(digest));
   }

@@ -29,6 +29,9 @@ struct Upload {
   // If set, it sends the request that makes the object visible, in place of Client::send().
   std::function<Result<Response>(const Request& request)> send_commit = {};
   uint64_t exact_part_bytes = 0;  // if not 0, it replaces the choice of a part's size
+  // Of the whole object, such as {"sha256", BASE64}. It is sent if one request has all bytes, and
+  // left out if the server refuses it.
+  std::optional<std::pair<std::string, std::string>> checksum = {};
 };
 
 // How much of the object upload() holds at a time.

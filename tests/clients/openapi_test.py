@@ -19,7 +19,7 @@ from world import WorldTest
 # `drumlin backup`. A stream has no end: test_stream() reads its beginning.
 SUCCEED_ELSEWHERE = {"acceptLoss", "getLoss", "replaceDisks", "getReplacementCost", "drainNode", "removeNode",
                      "moveReplica", "beginSignIn", "followSite", "switchSites", "promoteSite", "verifySite",
-                     "listLostChanges", "answerOtherSite", "checkRemote",
+                     "listLostChanges", "answerOtherSite", "checkRemote", "listUnusedObjects",
                      "runBackupStep", "watchChanges"}
 
 Json = dict[str, typing.Any]

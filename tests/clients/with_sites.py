@@ -89,7 +89,7 @@ class WithSites(unittest.TestCase):
     def assert_s3_error(self, code: str, call: typing.Callable[..., object], **parameters: object) -> str:
         with self.assertRaises(botocore.exceptions.ClientError) as caught:
             call(**parameters)
-        self.assertEqual(caught.exception.response["Error"]["Code"], code)
+        self.assertEqual(caught.exception.response["Error"]["Code"], code, caught.exception.response["Error"])
         return str(caught.exception.response["Error"]["Message"])
 
     def assert_no_differences(self, standby: World) -> None:

@@ -66,6 +66,13 @@ struct Undelivered {
   std::string after = {};
 };
 
+// See remote::Remotes::unused(). Yields.
+struct ListUnusedObjects {
+  std::string tier;
+  std::string folder;
+  std::string after;
+};
+
 // The nodes of the cluster, and the moves of replicas between them. All three yield. Refusals are
 // those of placement/changes.h.
 struct GetCluster {
@@ -157,7 +164,7 @@ using NodeRequest =
           GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
           GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
           ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode, GetSlowRequests, GetSite,
-          FollowSite, ChangeSite, ListLostChanges, AnswerOtherSite>;
+          FollowSite, ChangeSite, ListLostChanges, AnswerOtherSite, ListUnusedObjects>;
 using AskNode = std::function<Result<std::string>(NodeRequest)>;
 
 }  // namespace drumlin::api

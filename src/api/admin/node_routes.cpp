@@ -163,4 +163,12 @@ Result<Response> handle_undelivered(const AdminCall& call, Undelivered::Task tas
                                    call.parameter("after").value_or("")});
 }
 
+Result<Response> list_unused_objects(const AdminCall& call) {
+  return call.ask_node(ListUnusedObjects{call.names[0], call.parameter("folder").value_or(""),
+                                         call.parameter("after").value_or("")},
+                       {{Code::kNotFound, 404, "NotFound"},
+                        {Code::kInvalidArgument, 400, "InvalidArgument"},
+                        {Code::kUnsupported, 501, "NotSupportedYet"}});
+}
+
 }  // namespace drumlin::api

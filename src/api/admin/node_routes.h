@@ -31,5 +31,6 @@ Result<Response> accept_loss(const AdminCall& call);
 Result<Response> get_loss(const AdminCall& call);
 
 Result<Response> handle_undelivered(const AdminCall& call, Undelivered::Task task);
+Result<Response> list_unused_objects(const AdminCall& call);
 
 }  // namespace drumlin::api

@@ -131,7 +131,22 @@ void print_promotion(const json::object& site) {
                    "it has");
 }
 
+std::string unreadable_in_words(const json::object& unreadable) {
+  std::string out = fmt::format("{} objects or more\n", count_in(unreadable, "count"));
+  for (const json::value& example : unreadable.at("examples").as_array())
+    out += "  " + name_for_terminal(example.as_string()) + "\n";
+  return out;
+}
+
 void print_lost_change(const json::object& change) {
+  if (change.contains("what")) {
+    fmt::print("{}  {:<14}  {} {}: {}{}{}\n", text_in(change, "time"),
+               optional_flag(change, "revokes") ? "users REVOKED" : "users",
+               text_in(change, "kind"), name_for_terminal(text_in(change, "name")),
+               text_in(change, "what"), change.contains("subject") ? " " : "",
+               name_for_terminal(optional_text(change, "subject")));
+    return;
+  }
   const bool of_namespace = change.contains("namespace");
   std::string subject = of_namespace ? "namespace " + text_in(change, "namespace")
                                      : std::string(optional_text(change, "bucket"));
@@ -168,6 +183,8 @@ std::string site_in_words(const json::object& site) {
     if (const uint64_t budget = count_in(site, "bytes_per_s"); budget > 0)
       out += "the standby fetches at most " + format_bytes(budget) + " per second\n";
   }
+  if (const json::value* const unreadable = site.if_contains("unreadable_at_other_site"))
+    out += "the other site CANNOT READ " + unreadable_in_words(unreadable->as_object());
   if (site.contains("problem"))
     out += "PROBLEM: " + name_for_terminal(text_in(site, "problem")) + "\n";
   if (site.contains("last_failure"))
@@ -242,6 +259,13 @@ int run_admin_site_verify(const Settings& settings, bool as_json) {
       fmt::print("{} records compared, {} differed\n", count_in(result, "items"), differences);
       for (const json::value& example : result.at("examples").as_array())
         fmt::print("  {}\n", name_for_terminal(example.as_string()));
+    }
+    if (const json::value* const unreadable = result.if_contains("unreadable")) {
+      if (!as_json)
+        fmt::print("the standby cannot read {}", unreadable_in_words(unreadable->as_object()));
+      return {Code::kCorrupt,
+              "the standby has lost bytes. It fetches them from the primary: run `drumlin admin "
+              "repair` on its nodes"};
     }
     if (differences == 0) return {};
     return {Code::kCorrupt, "the standby differed from the primary, and is corrected now"};

@@ -72,6 +72,15 @@ void add_remote_group(CLI::App& group, Arguments& args, bool of_tier) {
       return run_admin_remote_change(s, own.name, verb, of_tier);
     });
   }
+  if (!of_tier) return;
+  std::string& folder = args.make<std::string>();
+  CLI::App& unused = add_json_command(group, "unused", "list its objects that no version needs",
+                                      args, [&own, &folder](const Settings& s, bool json) {
+                                        return run_admin_tier_unused(s, own.name, folder, json);
+                                      });
+  add_argument(unused, "NAME", own.name, "of the tier");
+  unused.add_option("--folder", folder, "that of the cluster with this id, instead of this one's")
+      ->type_name("ID");
 }
 
 }  // namespace

@@ -75,6 +75,7 @@ struct RecoveryAdmin {
 
 struct EventAdmin {
   Result<std::string> on(const api::Undelivered& request) const;
+  Result<std::string> on(const api::ListUnusedObjects& request) const;
   Result<std::string> on(const api::VerifyAudit& request) const;
 
   const Config& config;

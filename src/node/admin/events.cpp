@@ -15,6 +15,11 @@ Result<std::string> EventAdmin::on(const api::Undelivered& request) const {
   return boost::json::serialize(page) + "\n";
 }
 
+Result<std::string> EventAdmin::on(const api::ListUnusedObjects& request) const {
+  DRUMLIN_ASSIGN(const auto page, remotes.unused(request.tier, request.folder, request.after));
+  return boost::json::serialize(page) + "\n";
+}
+
 Result<std::string> EventAdmin::on(const api::VerifyAudit& /*request*/) const {
   if (audit == nullptr) return Status(Code::kFailedPrecondition, "this node has no audit.file");
   const auto verified = audit->verify();

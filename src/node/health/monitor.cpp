@@ -105,6 +105,7 @@ void Monitor::become_ready() {
   const auto can_serve = [this] {
     Facts now = facts();
     now.setup_pending.reset();
+    now.site = {};  // a fenced site has started too, and its operator needs it
     return why_not_ready(judge(now)).empty();
   };
   while (!can_serve()) {

@@ -2,6 +2,8 @@
 // that changes by the second; `drumlin admin site status` has those.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/text/duration.h"
 #include "node/health/rules.h"
 
@@ -28,7 +30,8 @@ void site_fenced(const Facts& facts, Findings& out) {
                  "writes are refused, and reads lack what the new primary has written",
                  fmt::format("send clients to the new primary, run `drumlin admin site lost`, and "
                              "then `drumlin admin site follow {}`",
-                             facts.site_peer)});
+                             facts.site_peer),
+                 kNotReady});
 }
 
 void site_not_fenced(const Facts& facts, Findings& out) {
@@ -79,6 +82,26 @@ void site_keys_differ(const Facts& facts, Findings& out) {
                  "give all nodes of both sites the same encryption.key_file, and restart them"});
 }
 
+void site_other_unreadable(const Facts& facts, Findings& out) {
+  if (facts.site.other.unreadable.count == 0) return;
+  out.push_back({"the other site cannot read some objects",
+                 "this site may have their only good copies",
+                 "`drumlin admin site status` names them. That site fetches them from this one; "
+                 "`drumlin admin repair` on its nodes hurries that"});
+}
+
+void site_shares_id(const Facts& facts, Findings& out) {
+  const auto is_tier = [](const store::RemoteState& each) {
+    return each.remote.kind == shard::Remote::Kind::kTier;
+  };
+  if (!facts.site.other.same_id || std::ranges::none_of(facts.remotes, is_tier)) return;
+  out.push_back({"both sites have the same cluster id, and so the same folder in each tier",
+                 "none; but deleting that folder after the loss of one site would destroy the "
+                 "objects of the other",
+                 "never delete a tier's folder: `drumlin admin tier unused` lists what may go. A "
+                 "standby that is set up anew gets an id of its own"});
+}
+
 void site_filling(const Facts& facts, Findings& out) {
   if (!facts.site.paired || facts.site.lag) return;
   out.push_back({"the standby has no complete copy yet",
@@ -103,6 +126,8 @@ constexpr Rule kSiteRules[] = {
     {"site_feed_full", Severity::kWarning, site_feed_full},
     {"site_no_way_back", Severity::kWarning, site_no_way_back},
     {"site_keys_differ", Severity::kWarning, site_keys_differ},
+    {"site_other_unreadable", Severity::kWarning, site_other_unreadable},
+    {"site_shares_id", Severity::kNotice, site_shares_id},
     {"site_filling", Severity::kNotice, site_filling},
     {"site_changing_roles", Severity::kNotice, site_changing_roles},
 };

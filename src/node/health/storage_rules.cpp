@@ -117,6 +117,15 @@ void strays_unconfirmed(const Facts& facts, Findings& out) {
 
 void objects_damaged(const Facts& facts, Findings& out) {
   if (!facts.has_unrepairable) return;
+  if (facts.site.role != "none") {
+    out.push_back(
+        {"objects are damaged here, and neither another node nor the other site has "
+         "given a good copy",
+         "reads of them may fail",
+         "bring the other site back, if it is away, and run `drumlin admin repair`; "
+         "upload again at the primary the objects that it still names"});
+    return;
+  }
   out.push_back({"objects are damaged here, and no other node has given a good copy",
                  "reads of them may fail", kNextForDamagedObjects});
 }

@@ -19,7 +19,8 @@ namespace {
 using Kind = RepairJob::Kind;
 
 constexpr Duration kGivenUpRetryDelay = 600s;  // until a given-up job is retried
-constexpr Duration kRepairHedgeDelay = 1s;     // until another replica is asked too
+constexpr Duration kOtherSiteRetryDelay = 10s;
+constexpr Duration kRepairHedgeDelay = 1s;  // until another replica is asked too
 
 constexpr size_t kMaxRequestsPerReplica = 8;
 constexpr size_t kMaxConcurrentFetches = 4;
@@ -322,7 +323,23 @@ Repair::Found Repair::fetch(const StoreChunk& chunk, Instant deadline) {
   const Found found =
       ask(id.shard, ReadChunk{id, 0, UINT64_MAX}, kChunkFetchTimeout, deadline, take);
   const bool own_drive_away = services_.files != nullptr && services_.files->drives().away();
-  return found == Found::kNowhere && own_drive_away ? Found::kAway : found;
+  if (found != Found::kNowhere) return found;
+  if (own_drive_away) return Found::kAway;
+  const auto theirs = ask_other_site(key_of_chunk(id), deadline);
+  return theirs ? store(chunk, *theirs, fetched_) : found;
+}
+
+std::optional<Blob> Repair::ask_other_site(const bodies::BodyKey& body, Instant deadline) {
+  if (!services_.from_other_site) return std::nullopt;
+  Result<Blob> bytes = services_.from_other_site(body, deadline);
+  other_site_is_away_ = bytes.is(Code::kUnavailable);
+  return bytes.ok() ? std::optional(std::move(*bytes)) : std::nullopt;
+}
+
+// For a job that is given up.
+Instant Repair::time_of_next_attempt() const {
+  return after(services_.runtime.clock(),
+               other_site_is_away_ ? kOtherSiteRetryDelay : kGivenUpRetryDelay);
 }
 
 void Repair::complete_next(RepairJob job) {
@@ -340,7 +357,7 @@ void Repair::complete_next(RepairJob job) {
     queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
   } else if (needed) {
     lack = here.is(Reason::kDriveAway) ? Lack::kAway : Lack::kNowhere;
-    queue_.give_up(std::move(job), after(services_.runtime.clock(), kGivenUpRetryDelay));
+    queue_.give_up(std::move(job), time_of_next_attempt());
   }
   if (lack == Lack::kAway) services_.runtime.probe("chunks.await_drive");
   if (lack == Lack::kNowhere) {
@@ -433,7 +450,7 @@ size_t Repair::restore_damaged(Instant deadline) {
       ++whole;
     } else if (found == Found::kNowhere) {
       nowhere.push_back(job->piece);
-      queue_.give_up(std::move(*job), after(services_.runtime.clock(), kGivenUpRetryDelay));
+      queue_.give_up(std::move(*job), time_of_next_attempt());
     } else {
       later.push_back(std::move(*job));
     }
@@ -462,7 +479,7 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   if (piece->body.generation == bodies::BodyKey::kChunks && !needs_repair(key)) return Found::kGone;
   const RowRequest request{piece->body.shard, piece->body.generation == bodies::BodyKey::kChunks,
                            key.substr(bodies::PieceKey::kGenerationEnd)};
-  return ask(request.shard, request, kPieceFetchTimeout, deadline, [&](const Result<Blob>& answer) {
+  const auto take = [&](const Result<Blob>& answer) {
     if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
     if (!answer.ok()) return Found::kNotYet;
     Status restored = services_.runtime.offload(
@@ -473,7 +490,17 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
     services_.runtime.probe("replica.value_mended");
     repaired_.Increment();
     return Found::kFetched;
-  });
+  };
+  const Found found = ask(request.shard, request, kPieceFetchTimeout, deadline, take);
+  if (found != Found::kNowhere) return found;
+  // The other site has other keys, so it sends the whole body or chunk.
+  const auto theirs = ask_other_site(piece->body, deadline);
+  kv::Batch rows;
+  if (!theirs || !services_.bodies.put(piece->body, *theirs, rows).ok() ||
+      piece->piece >= rows.changes().size()) {
+    return found;
+  }
+  return take(Blob(rows.changes()[piece->piece].value->joined()));
 }
 
 // Logs the object's name, because only a new upload can repair it.

@@ -6,6 +6,7 @@
 // Each other replica is asked once, those known to be up first. After a second without an answer
 // the next is asked too. If none has the bytes, the job is given up for ten minutes. If a drive
 // that is away may have them, the body is awaited instead, and its shard keeps all its replicas.
+// What no replica has is requested from the other site, if there is one.
 // Bytes are accepted only if they match the checksum in this node's own metadata. Damaged metadata
 // is not repaired here: the whole kv is then quarantined and rebuilt from the other replicas, and
 // the chunks that are still intact on this disk are adopted instead of fetched.
@@ -129,6 +130,8 @@ class Repair {
   Found fetch(const StoreChunk& chunk, Instant deadline);
   Found fetch_all(uint32_t shard, const shard::LargeBody& body,
                   const std::vector<uint32_t>& numbers, Instant deadline, Rate rate);
+  std::optional<Blob> ask_other_site(const bodies::BodyKey& body, Instant deadline);
+  Instant time_of_next_attempt() const;
   void complete_next(RepairJob job);
   bool is_damaged(const drives::FileId& id) const;
   std::optional<drives::FileId> damaged_file_of(const std::string& key) const;
@@ -149,6 +152,7 @@ class Repair {
   Mutex restoring_;
   bool completing_ = false;                 // a body was taken from the queue, and is not done yet
   std::vector<std::string> damaged_files_;  // not queued yet
+  bool other_site_is_away_ = false;         // at the last question
   uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;

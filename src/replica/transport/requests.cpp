@@ -52,7 +52,10 @@ Result<std::string> Requests::propose(uint32_t shard, Buffer command, Instant de
     if (room.is(Code::kNoSpace) && health_.hands_over(*group)) return not_leader({});
     DRUMLIN_TRY(room);
   }
-  return group->propose(std::move(command), deadline);
+  Result<std::string> reply = group->propose(std::move(command), deadline);
+  const shard::ShardSite& site = group->applier().site();
+  if (reply.ok() && shard::keeps_feed(site.role)) shard::add_site_revision(*reply, site.revision);
+  return reply;
 }
 
 Result<QueryReply> Requests::query(const QueryRequest& request, Instant deadline) {

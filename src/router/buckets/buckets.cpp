@@ -10,6 +10,7 @@
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
+#include "shard/replication/rules.h"
 
 namespace drumlin::router {
 namespace {
@@ -42,6 +43,25 @@ Status concurrent_change(std::string_view name) {
 
 Status bucket_of_another() {
   return {Code::kFailedPrecondition, "the bucket is another's"};
+}
+
+Status deletes_pending(std::string_view name) {
+  return {Code::kFailedPrecondition, Reason::kDeletesPending,
+          "bucket \"" + std::string(name) +
+              "\" is empty, but its replication has yet to repeat permanent deletes at a "
+              "destination. Wait for that, or delete the replication configuration, which leaves "
+              "those copies there"};
+}
+
+// The destinations at which permanent deletes are repeated.
+std::vector<std::string> remotes_with_deletes(const BucketRecord& bucket) {
+  const auto replication = shard::Replication::of(bucket);
+  std::set<std::string> out;
+  if (!replication.ok()) return {};
+  for (const shard::ReplicationRule& rule : replication->rules) {
+    if (rule.enabled && rule.deletes) out.insert(rule.remote);
+  }
+  return {out.begin(), out.end()};
 }
 
 Status not_empty(std::string_view name) {
@@ -335,7 +355,19 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
   return {};
 }
 
+// Clients empty a bucket and delete it at once, so a destination that works gets a little time.
 Status Buckets::remove(std::string_view name, const Call& call) {
+  constexpr Duration kPause = 500ms;
+  constexpr Duration kPatience = 4s;
+  const Instant end = std::min(call.deadline - 2 * kPause, after(runtime_.clock(), kPatience));
+  for (;;) {
+    const Status removed = try_to_remove(name, call);
+    if (!removed.is(Reason::kDeletesPending) || runtime_.clock().now() >= end) return removed;
+    DRUMLIN_TRY(runtime_.sleep_for(kPause));
+  }
+}
+
+Status Buckets::try_to_remove(std::string_view name, const Call& call) {
   for (int round = 0; round < kRounds; ++round) {
     const auto now = record(name, call.deadline);
     if (now.is(Code::kNotFound)) return no_such_bucket(name);
@@ -407,11 +439,15 @@ Status Buckets::complete_change(const BucketRecord& bucket, Instant deadline) {
 
 Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
   const auto closed = each_partition(bucket, [&](uint32_t shard) {
-    return take_step(
-        shard, command_of(shard::CloseRowIfEmpty{bucket.name, bucket.incarnation, bucket.epoch}),
-        deadline);
+    shard::CloseRowIfEmpty close{{bucket.name, bucket.incarnation, bucket.epoch},
+                                 remotes_with_deletes(bucket)};
+    Result<Reply> reply = take_step(shard, command_of(close), deadline);
+    if (!reply.is(Code::kUnsupported) || close.awaited.empty()) return reply;
+    close.awaited.clear();  // the shard is below the level kAwaitedDeletes
+    return take_step(shard, command_of(close), deadline);
   });
   bool all_closed = true;
+  bool is_empty = true;
   Status failed;
   for (const Result<Reply>& row : closed) {
     if (row.ok() && row->code == Code::kAborted) {
@@ -419,6 +455,7 @@ Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
     }
     const bool has_objects = row.ok() && row->code == Code::kFailedPrecondition;
     all_closed = all_closed && !has_objects;
+    is_empty = is_empty && (!has_objects || row->detail == shard::Detail::kCut);
     if (failed.ok() && !has_objects) failed = row.ok() ? status_of(*row) : row.status();
   }
   // One partition with objects decides the result. Closed partitions must then be reopened without
@@ -441,7 +478,7 @@ Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
   }
   // The sweep completes partitions that cannot be reached now.
   finish_reopen(*decided.bucket, until).ignore();
-  return not_empty(bucket.name);
+  return is_empty && !all_closed ? deletes_pending(bucket.name) : not_empty(bucket.name);
 }
 
 // Another driver (a sweep, or a second delete) has decided about `bucket` while this one was

@@ -98,6 +98,7 @@ class Buckets {
   Result<std::vector<shard::Reply>> on_each_partition(const shard::BucketRecord& bucket,
                                                       const Step& step);
   Status finish_create(const shard::BucketRecord& bucket, Instant deadline);
+  Status try_to_remove(std::string_view name, const store::Call& call);
   Status close_and_decide(const shard::BucketRecord& bucket, Instant deadline);
   Status decided_elsewhere(const shard::BucketRecord& bucket, Instant deadline);
   Status finish_remove(const shard::BucketRecord& bucket, Instant deadline);

@@ -169,6 +169,8 @@ Outcome<Response> head_bucket(Context& context, const Request& request) {
 Outcome<Response> delete_bucket(Context& context, const Request& request) {
   const std::string& name = request.target.bucket;
   const Status status = context.ask(store::DeleteBucket{name}).status();
+  if (status.is(Reason::kDeletesPending))
+    return Error(ErrorCode::kBucketNotEmpty, status.message()).with("BucketName", name);
   if (status.is(Code::kFailedPrecondition)) {
     return Error(ErrorCode::kBucketNotEmpty).with("BucketName", name);
   }

@@ -44,6 +44,12 @@ Result<Reply> apply(Context& c, const CloseRowIfEmpty& close) {
     DRUMLIN_TRY(cursor->status());
     if (cursor->valid()) return only(Code::kFailedPrecondition);
   }
+  for (const std::string& remote : close.awaited) {
+    const std::string rows = c.keys.removals(close.incarnation, remote);
+    const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
+    DRUMLIN_TRY(cursor->status());
+    if (cursor->valid()) return reply_of(Code::kFailedPrecondition, Detail::kCut, 0);
+  }
   found->state = RowState::kClosed;
   c.write_bucket_row(close.bucket, *found);
   return only(Code::kOk);

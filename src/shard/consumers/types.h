@@ -75,6 +75,7 @@ struct Scan {
   std::string failure = {};
   uint64_t copied = 0;  // these two: since the consumer was declared
   uint64_t copied_bytes = 0;
+  uint64_t takeovers = 0;  // SiteRecord's, when the last scan ended
   bool operator==(const Scan&) const = default;
 
   bool is_due(uint64_t present_reason, WallTime now) const {
@@ -82,6 +83,7 @@ struct Scan {
   }
   void fields(auto& a) {
     a(reason, after, again, ended, resync, failed, failure, copied, copied_bytes);
+    a.added(1, takeovers, kFormerSites);
   }
 };
 

@@ -41,6 +41,8 @@ Status release_parts(Context& c, const BodyId& body) {
     DRUMLIN_ASSIGN(auto shared, c.read<SharedBody>(row, "shared body"));
     if (shared) {
       --shared->owners == 1 ? c.rows.remove(row) : c.write(row, *shared);
+      if (shared->owners == 1)
+        c.unshared.insert(c.unshared.end(), shared->waiting.begin(), shared->waiting.end());
       return {};
     }
     DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, *next, false));
@@ -57,8 +59,10 @@ Result<ObjectParts> list_after(Context& c, const BodyId& body) {
   DRUMLIN_TRY(recall(c, body));
   DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, body, false));
   const std::string row = c.keys.shared(body);
-  DRUMLIN_ASSIGN(const auto shared, c.read<SharedBody>(row, "shared body"));
-  c.write(row, SharedBody{(shared ? shared->owners : 1) + 1});
+  DRUMLIN_ASSIGN(const auto found, c.read<SharedBody>(row, "shared body"));
+  SharedBody shared = found.value_or(SharedBody{1});
+  ++shared.owners;
+  c.write(row, shared);
   return ObjectParts{{}, body, list.count()};
 }
 

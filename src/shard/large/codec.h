@@ -32,6 +32,7 @@ void fields(A& a, ObjectParts& v) {
 template <typename A>
 void fields(A& a, SharedBody& v) {
   a(v.owners);
+  a.added(1, v.waiting, kSharedParts);
 }
 template <typename A>
 void fields(A& a, Draft& v) {

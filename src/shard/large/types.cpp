@@ -1,5 +1,7 @@
 #include "shard/large/types.h"
 
+#include <charconv>
+
 #include "base/check.h"
 #include "shard/large/codec.h"
 #include "shard/large/rows.h"
@@ -27,6 +29,17 @@ LogIndex entry_that_made(const BodyId& body) {
 
 std::string body_name(uint64_t body) {
   return begun_at(body).to_string() + "." + std::to_string(body & ((1U << kTermBits) - 1));
+}
+
+std::optional<uint64_t> parse_body_name(std::string_view name) {
+  const char* const end = name.data() + name.size();
+  uint64_t index = 0;
+  uint64_t term = 0;
+  const char* const dot = std::from_chars(name.data(), end, index).ptr;
+  if (dot == end) return std::nullopt;
+  std::from_chars(dot + 1, end, term);
+  const uint64_t body = index << kTermBits | term;
+  return body_name(body) == name ? std::optional(body) : std::nullopt;
 }
 
 bool LargeBody::sound() const {

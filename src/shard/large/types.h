@@ -45,6 +45,7 @@ uint64_t body_number(LogIndex begun, Term term);
 LogIndex begun_at(uint64_t body);
 LogIndex entry_that_made(const BodyId& body);
 std::string body_name(uint64_t body);  // for people: "<index>.<term>"
+std::optional<uint64_t> parse_body_name(std::string_view name);
 
 // Where the fragments of a coded body are (shard/coding/types.h).
 struct Coding {
@@ -96,7 +97,17 @@ struct ObjectParts {
 };
 // Only a body with several owners has this row. Lists that refer to it count as owners.
 struct SharedBody {
+  // A version that belongs in a tier, but must leave these parts here while others share them.
+  struct Waiting {
+    std::string bucket;
+    uint64_t incarnation = 0;
+    std::string key;
+    uint64_t id = 0;
+    bool operator==(const Waiting&) const = default;
+    void fields(auto& a) { a(bucket, incarnation, key, id); }
+  };
   uint32_t owners = 0;
+  std::vector<Waiting> waiting = {};
 };
 struct Draft {
   uint64_t node = 0;  // whose client sends it; the draft is abandoned if the node restarts

@@ -30,6 +30,7 @@ struct Remote {
   std::vector<std::string> tenants = {};  // whose users may name it, besides administrators
   bool paused = false;  // nothing is sent, restored or deleted; clients still read a tier
   bool removed = false;
+  uint64_t owner = 0;  // it counts as paused in a cluster that has another SiteRecord::owner
 
   // Of S3 servers.
   std::string bucket = {};
@@ -50,6 +51,7 @@ struct Remote {
   void fields(auto& a) {
     a(name, kind, id, urls, user, secret, tenants, paused, removed, bucket, prefix, region);
     a(bytes_per_s, source_bucket, storage_class, restore_required, topic, sasl, plain_nats);
+    a.added(1, owner);
   }
 };
 constexpr bool is_valid(Remote::Kind kind) {

@@ -32,12 +32,14 @@ struct Cut {
     uint64_t settled = 0;
     bool open = false;
     uint64_t newest = 0;  // as in SiteFeedState
+    bool operator==(const Shard&) const = default;
     void fields(auto& a) { a(at, settled, open, newest); }
   };
   WallTime time{};  // of the instant, by the cluster's clocks
   std::vector<Shard> shards;
   uint64_t written = 0;  // these two: the sums of SiteFeedState's
   uint64_t changes = 0;
+  bool operator==(const Cut&) const = default;
 
   std::vector<uint64_t> indexes() const {
     std::vector<uint64_t> out;

@@ -9,6 +9,7 @@
 #include "shard/large/parts.h"
 #include "shard/objects/apply.h"
 #include "shard/site/items.h"
+#include "shard/site/rights.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -71,7 +72,12 @@ class FeedRecorder {
     } else if (kind_of_item(name) == ItemKind::kUsers ||
                kind_of_item(name) == ItemKind::kBucketRecord ||
                kind_of_item(name) == ItemKind::kRemoval) {
-      add_item(std::string(name), value == nullptr ? std::nullopt : std::optional(*value));
+      SiteItem& item =
+          add_item(std::string(name), value == nullptr ? std::nullopt : std::optional(*value));
+      if (c_.state.level >= kSiteRights && holds_rights(name)) {
+        DRUMLIN_ASSIGN(const auto before, c_.rows.below().get(key));
+        item.before = before.value_or("");
+      }
     }
     return {};
   }

@@ -43,13 +43,59 @@ struct SiteRecord {
   uint64_t attempt = 0;           // names the latest switch
   uint64_t verify = 0;            // rises when an operator asks for a comparison
   std::string failure;            // why the latest step was given up
+  // Names the history that this cluster continues. A standby has its primary's, and keeps it when
+  // it takes over; a fork draws a new one. Only remotes with this Remote::owner are in use.
+  uint64_t owner = 0;
+  // Rises whenever another site may have written to the remotes what this one does not know of.
+  uint64_t takeovers = 0;
+  bool partner_fenced = false;  // as last heard
+  bool operator==(const SiteRecord&) const = default;
 
   // A yielding site cannot know whether the primary takes writes again.
   bool follows() const { return role == SiteRole::kStandby || step == SiteStep::kYielding; }
   void fields(auto& a) {
     a(revision, role, step, epoch, pair, key, peer, max_lag, bytes_per_s, fill, attempt, verify,
       failure);
+    a.added(1, owner, kFormerSites);
+    a.added(2, takeovers, kFormerSites);
+    a.added(3, partner_fenced, kFormerSites);
   }
+};
+
+// A cluster that was paired with this one, or with one that this one has followed. It may return.
+struct FormerSite {
+  std::string pair;  // these three: as in SiteRecord
+  std::string key;
+  std::vector<std::string> peer;
+  uint64_t epoch = 0;       // when the pair ended
+  bool superseded = false;  // its standby was promoted. Else it was a standby, and was detached
+  Cut kept = {};            // by that promotion
+  bool fenced = false;      // as last heard
+  bool operator==(const FormerSite&) const = default;
+  void fields(auto& a) { a(pair, key, peer, epoch, superseded, kept, fenced); }
+};
+struct FormerSites {
+  static constexpr size_t kMax = 8;
+  std::vector<FormerSite> each;  // the oldest first
+  bool operator==(const FormerSites&) const = default;
+  void fields(auto& a) { a(each); }
+};
+
+// The objects that a site knows it cannot read.
+struct Unreadable {
+  static constexpr size_t kMaxNames = 10;
+  uint64_t count = 0;              // at least so many
+  std::vector<std::string> names;  // of some, as "bucket/key"
+  bool operator==(const Unreadable&) const = default;
+  void fields(auto& a) { a(count, names); }
+};
+
+// What the other site has last said about itself. For operators.
+struct OtherSiteReport {
+  Unreadable unreadable;
+  bool same_id = false;  // it has the id of this cluster, and so the same folder in each tier
+  bool operator==(const OtherSiteReport&) const = default;
+  void fields(auto& a) { a(unreadable, same_id); }
 };
 
 // The cut that the standby has published. A primary learns of it a little later.
@@ -88,7 +134,11 @@ struct Verification {
   uint64_t items = 0;
   uint64_t differences = 0;
   std::vector<std::string> examples;
-  void fields(auto& a) { a(number, ended, items, differences, examples); }
+  Unreadable unreadable = {};  // at the standby, when it ended
+  void fields(auto& a) {
+    a(number, ended, items, differences, examples);
+    a.added(1, unreadable, kFormerSites);
+  }
 };
 
 // For operators. No data depend on it.
@@ -121,7 +171,13 @@ struct ChangeSite {
   std::optional<Cut> keep = {};  // for a standby that catches up in steps
   std::optional<SiteReport> report = {};
   bool contact = false;  // the other site has just been heard
-  void fields(auto& a) { a(revision, record, moment, cut, only_forward, keep, report, contact); }
+  std::optional<FormerSites> formers = {};
+  std::optional<OtherSiteReport> other = {};
+  void fields(auto& a) {
+    a(revision, record, moment, cut, only_forward, keep, report, contact);
+    a.added(1, formers, kFormerSites);
+    a.added(2, other, kFormerSites);
+  }
 };
 inline constexpr size_t kMaxKeptCuts = 1000;
 
@@ -149,7 +205,7 @@ struct SetSite {
 
 // Query of shard 0.
 struct GetSite {
-  bool with_cut = false;
+  bool with_cut = false;  // and with the former sites
   // Asks for the oldest kept cut that has these entries.
   std::optional<std::vector<PreparedAt>> covering = {};
   void fields(auto& a) { a(with_cut, covering); }
@@ -162,7 +218,15 @@ struct SiteView {
   uint32_t level = 0;  // of shard 0
   Cut cut;
   std::optional<Cut> kept;
-  void fields(auto& a) { a(record, moment, report, contact, level, cut, kept); }
+  FormerSites formers = {};
+  OtherSiteReport other = {};
+  uint64_t users_version = 0;  // of a standby's table of users; 0: not known
+  void fields(auto& a) {
+    a(record, moment, report, contact, level, cut, kept);
+    a.added(1, formers);
+    a.added(2, other);
+    a.added(3, users_version);
+  }
 };
 
 // Query of any shard.

@@ -12,6 +12,8 @@
 #include "shard/read.h"
 #include "shard/read_value.h"
 #include "shard/txn/codec.h"
+#include "shard/users/codec.h"
+#include "shard/users/revocations.h"
 #include "shard/users/table_change.h"
 
 namespace drumlin::shard {
@@ -114,7 +116,7 @@ Status end_backups(Context& c) {
 
 }  // namespace
 
-bool role_admits(const ShardSite& site, const Payload& payload) {
+bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload) {
   if (takes_writes(site.role)) return true;
   return payload.visit([&]<typename T>(const T& command) {
     if constexpr (requires { command.operations; }) {
@@ -125,7 +127,8 @@ bool role_admits(const ShardSite& site, const Payload& payload) {
       // It could pass a key whose older value is about to be published.
       return !site.copy.publishing;
     } else {
-      return kChangesNoItem<T>;
+      return kChangesNoItem<T> ||
+             (site.role == SiteRole::kFenced && level >= kSiteRights && is_revocation(command));
     }
   });
 }
@@ -179,6 +182,8 @@ Result<Reply> apply(Context& c, const ChangeSite& change) {
   DRUMLIN_TRY(store_moment(c, change));
   if (change.keep) DRUMLIN_TRY(keep_cut(c, *change.keep));
   if (change.report) c.write(c.keys.site(Keys::SiteRow::kReport), *change.report);
+  if (change.formers) c.write(c.keys.site(Keys::SiteRow::kFormers), *change.formers);
+  if (change.other) c.write(c.keys.site(Keys::SiteRow::kOther), *change.other);
   if (change.contact) c.write(c.keys.site(Keys::SiteRow::kContact), LastContact{c.date()});
   if (change.record) {
     record = *change.record;
@@ -198,7 +203,14 @@ Result<std::string> answer(const Source& from, const GetSite& get) {
   DRUMLIN_ASSIGN(out.report, site_row<SiteReport>(from.view, from.keys, Row::kReport));
   DRUMLIN_ASSIGN(const auto contact, site_row<LastContact>(from.view, from.keys, Row::kContact));
   out.contact = contact.time;
+  DRUMLIN_ASSIGN(out.other, site_row<OtherSiteReport>(from.view, from.keys, Row::kOther));
+  if (out.record.follows()) {
+    DRUMLIN_ASSIGN(const auto users,
+                   read_value<UsersMeta>(from.view, from.keys.users_meta(), "table of users"));
+    out.users_version = users.value_or(UsersMeta()).version;
+  }
   if (get.with_cut) {
+    DRUMLIN_ASSIGN(out.formers, site_row<FormerSites>(from.view, from.keys, Row::kFormers));
     DRUMLIN_ASSIGN(out.cut, site_row<Cut>(from.view, from.keys, Row::kCut));
   }
   if (!get.covering) return encode_value(out);

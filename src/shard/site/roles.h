@@ -13,7 +13,8 @@ namespace drumlin::shard {
 
 // Whether the shard applies the command in its role. A site that takes no writes admits only
 // commands that are known to change no item, so a new command is refused there until it is listed.
-bool role_admits(const ShardSite& site, const Payload& payload);
+// A fenced site also admits those that take rights away.
+bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload);
 
 inline bool is_standby_at(const Context& c, uint64_t revision) {
   return c.state.site.role == SiteRole::kStandby && c.state.site.revision == revision;

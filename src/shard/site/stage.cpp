@@ -1,13 +1,16 @@
 // What a standby's shard does with items until they are published (types.h).
+#include <span>
 #include <utility>
 
 #include "shard/apply.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
+#include "shard/large/parts.h"
 #include "shard/objects/apply.h"
 #include "shard/read.h"
 #include "shard/site/items.h"
 #include "shard/site/roles.h"
+#include "shard/tiers/rows.h"
 
 namespace drumlin::shard {
 namespace {
@@ -20,11 +23,20 @@ struct LocalVersion {
   bool owns_body = false;  // as in StagedItem
 };
 
+// A body of this site whose parts are the first ones of an item.
+struct CommonParts {
+  BodyId body;
+  size_t count = 0;
+};
+
 // Reads the rows of a standby.
 class LocalItems {
  public:
-  LocalItems(const kv::View& view, const Keys& keys, const ShardSite& site)
-      : view_(view), keys_(keys), staged_(keys.staged(site.copy.generation)) {}
+  LocalItems(const kv::View& view, const Keys& keys, const State& state)
+      : view_(view),
+        keys_(keys),
+        staged_(keys.staged(state.site.copy.generation)),
+        shares_parts_(state.level >= kSharedParts) {}
 
   std::string row_of(std::string_view name) const { return staged_ + std::string(name); }
   Result<std::optional<StagedItem>> staged(std::string_view name) const {
@@ -61,10 +73,64 @@ class LocalItems {
     return read_value<CopiedPart>(view_, keys_.copied(source.part.body, source.digest), "copy");
   }
 
+  // A comparison does not know that one object extends another. But after appends at either site,
+  // the key's present object here begins with the same parts as the item.
+  Result<std::optional<CommonParts>> common_parts(const SiteItem& item, const VersionName& name,
+                                                  const ObjectRecord& wanted) const {
+    const std::optional<CommonParts> none;
+    if (!shares_parts_ || item.extends || item.parts.empty()) return none;
+    DRUMLIN_ASSIGN(
+        const auto present,
+        read_value<ObjectRecord>(view_, keys_.object(name.incarnation, name.key), "object record"));
+    if (!present || present->body.kind == BodyKind::kInline ||
+        present->attributes.seal != wanted.attributes.seal) {
+      return none;
+    }
+    const bool sealed = !wanted.attributes.seal.empty();
+    DRUMLIN_ASSIGN(const size_t equal, count_equal_parts(present->body, sealed, item.parts));
+    for (std::optional<BodyId> next = present->body; next && equal > 0;) {
+      DRUMLIN_ASSIGN(const ObjectParts list, list_of(view_, keys_, *next, sealed));
+      if (list.count() > equal) {
+        next = list.previous;
+        continue;
+      }
+      // An item without further parts takes that body itself. No other version may keep it then.
+      // Equal parts without an append are an overwrite, whose checksums could match by chance.
+      const bool undoes_appends =
+          *next != present->body && present->id == name.id &&
+          (next->kind == BodyKind::kLarge) == (item.parts[0].part.number == 0);
+      const bool fits = list.count() < item.parts.size() || undoes_appends;
+      return fits ? std::optional(CommonParts{*next, list.count()}) : none;
+    }
+    return none;
+  }
+
  private:
+  Result<size_t> count_equal_parts(const BodyId& body, bool sealed,
+                                   const std::vector<SourcePart>& theirs) const {
+    const auto ours = parts_of(view_, keys_, body, sealed);
+    if (ours.is(Code::kCorrupt)) return size_t{0};  // after a salvage
+    DRUMLIN_TRY(ours.status());
+    size_t count = 0;
+    for (; count < std::min(ours->size(), theirs.size()); ++count) {
+      const ObjectPart& own = (*ours)[count];
+      const ObjectPart& other = theirs[count].part;
+      // The only part has the number 0 until another is appended.
+      if (std::max(own.number, 1U) != std::max(other.number, 1U) || own.size != other.size ||
+          own.checksums != other.checksums || (sealed && own.nonce() != other.nonce())) {
+        break;
+      }
+      if (own.body == 0) continue;
+      DRUMLIN_ASSIGN(const auto stored, describe_body(view_, keys_, own.body));
+      if (!stored || digest_of(*stored) != theirs[count].digest) break;
+    }
+    return count;
+  }
+
   const kv::View& view_;
   const Keys& keys_;
   const std::string staged_;
+  const bool shares_parts_;
 };
 
 // Returns how many there were.
@@ -113,8 +179,7 @@ bool is_well_formed(const Context& c, const SiteItem& item) {
 
 class Stager {
  public:
-  Stager(Context& c, bool verifies)
-      : c_(c), local_(c.rows, c.keys, c.state.site), verifies_(verifies) {}
+  Stager(Context& c, bool verifies) : c_(c), local_(c.rows, c.keys, c.state), verifies_(verifies) {}
 
   // False: the shard lacks its body, and nothing has changed.
   Result<bool> stage(const SiteItem& item) {
@@ -192,9 +257,12 @@ class Stager {
     std::vector<ObjectPart> parts;
     std::set<std::string> taken;
     uint64_t size = base ? base->item.kept.object.size : 0;
+    DRUMLIN_ASSIGN(const auto common, local_.common_parts(item, name, object));
+    size_t skipped = 0;
     for (const SourcePart& source : item.parts) {
+      size += source.part.size;
+      if (common && skipped++ < common->count) continue;
       ObjectPart& part = parts.emplace_back(source.part);
-      size += part.size;
       if (part.body == 0) continue;
       DRUMLIN_ASSIGN(const auto copy, local_.copy_of(source));
       if (!copy || !taken.insert(c_.keys.copied(part.body, source.digest)).second)
@@ -205,12 +273,22 @@ class Stager {
     if (size != object.size) return std::optional<BodyId>();
     for (const std::string& row : taken)
       c_.rows.remove(row);
-    if (!base && parts.size() == 1 && parts[0].number == 0 && parts[0].sealed_as == 0)
+    std::optional<BodyId> extended;
+    if (base) extended = base->item.kept.object.body;
+    if (common) {
+      probe(c_.probes, "site.parts_in_common");
+      extended = common->body;
+      // They may have been copied ahead for nothing.
+      for (size_t i = 0; i < common->count; ++i)
+        DRUMLIN_TRY(drop_copies(c_, c_.keys.copied(item.parts[i].part.body), SIZE_MAX).status());
+    }
+    if (!extended && parts.size() == 1 && parts[0].number == 0 && parts[0].sealed_as == 0)
       return std::optional(BodyId{c_.keys.shard(), parts[0].body, BodyKind::kLarge, 0});
     ObjectParts list;
-    if (base) {
-      DRUMLIN_ASSIGN(list, list_after(c_, base->item.kept.object.body));
+    if (extended) {
+      DRUMLIN_ASSIGN(list, list_after(c_, *extended));
     }
+    if (common && parts.empty()) return extended;
     list.parts = std::move(parts);
     const BodyId body = c_.new_list_of_parts();
     c_.write(c_.keys.parts_of_object(body), list);
@@ -233,9 +311,9 @@ Result<std::string> answer(const Source& from, const ListItems& list) {
 }
 
 Result<std::string> answer(const Source& from, const FindCopies& find) {
-  const LocalItems local(from.view, from.keys, from.state.site);
+  const LocalItems local(from.view, from.keys, from.state);
   MissingCopies out;
-  const auto add = [&](const std::vector<SourcePart>& parts) -> Status {
+  const auto add = [&](std::span<const SourcePart> parts) -> Status {
     for (const SourcePart& source : parts) {
       DRUMLIN_ASSIGN(const auto copy, local.copy_of(source));
       if (!copy && source.part.body != 0) out.bodies.push_back(source.part.body);
@@ -248,7 +326,9 @@ Result<std::string> answer(const Source& from, const FindCopies& find) {
     const VersionName name = VersionName::parse(item.name);
     DRUMLIN_ASSIGN(const VersionItem version, VersionItem::decode(*item.value, name.id));
     DRUMLIN_ASSIGN(const auto same, local.with_bytes_of(item, name, version.kept.object));
-    if (!same) DRUMLIN_TRY(add(item.parts));
+    if (same) continue;
+    DRUMLIN_ASSIGN(const auto common, local.common_parts(item, name, version.kept.object));
+    DRUMLIN_TRY(add(std::span(item.parts).subspan(common ? common->count : 0)));
   }
   return encode_value(out);
 }

@@ -56,7 +56,12 @@ struct SiteItem {
   Body body = Body::kLeftOut;
   std::string_view bytes = {};  // not owned: of the answer, or of the command
   std::vector<SourcePart> parts = {};
-  void fields(auto& a) { a(name, value, time, fresh, former, extends, bucket, body, bytes, parts); }
+  // Of a row of users in the feed: the value that its entry has replaced; empty if there was none.
+  std::optional<std::string> before = {};
+  void fields(auto& a) {
+    a(name, value, time, fresh, former, extends, bucket, body, bytes, parts);
+    a.added(1, before, kSiteRights);
+  }
 };
 constexpr bool is_valid(SiteItem::Body body) {
   return body <= SiteItem::Body::kGone;
@@ -128,6 +133,41 @@ struct FetchBody {
   std::string name;
   std::string value;
   void fields(auto& a) { a(reader, name, value); }
+};
+
+// -- Queries by which a site gets a lost body from the other. They work in every role.
+
+// Where a body lies, in terms that are equal at both sites.
+struct BodyPlace {
+  std::string name;      // of the version's item
+  uint64_t content = 0;  // content_of() it
+  uint32_t part = 0;     // its position among the version's parts
+  void fields(auto& a) { a(name, content, part); }
+};
+// A page of the bodies of all versions.
+struct LocateBodies {
+  std::string after;  // LocatedBodies::last
+  void fields(auto& a) { a(after); }
+};
+struct LocatedBodies {
+  struct Each {
+    BodyId body;  // inline or large
+    BodyPlace place;
+    void fields(auto& a) { a(body, place); }
+  };
+  std::vector<Each> each;
+  std::string last;  // empty: no page follows
+  void fields(auto& a) { a(each, last); }
+};
+struct FindPart {
+  BodyPlace place;
+  void fields(auto& a) { a(place); }
+};
+// Both are empty if the shard has no such version.
+struct FoundPart {
+  std::string bytes;  // of an inline body
+  std::optional<SourcePart> large;
+  void fields(auto& a) { a(bytes, large); }
 };
 
 // At a fenced site: the changes that do not belong to the cut, without bodies. If the feed has a

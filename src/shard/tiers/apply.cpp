@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/search.h"
 #include "shard/apply.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
@@ -102,12 +103,26 @@ Status set_wanted(Context& c, TierRows& rows, uint64_t number, const std::string
   return rows.put(std::move(*row));
 }
 
-Status set_wanted(Context& c, const BodyId& body, const std::string& owner,
+// Only one of the versions behind each owner can end up with the parts, so a few are enough.
+void wait_for_parts(Context& c, const BodyId& body, SharedBody shared,
+                    const SharedBody::Waiting& version) {
+  constexpr size_t kMaxWaiting = 8;
+  if (c.state.level < kSharedParts || contains(shared.waiting, version)) return;
+  if (shared.waiting.size() == kMaxWaiting) shared.waiting.erase(shared.waiting.begin() + 1);
+  shared.waiting.push_back(version);
+  c.write(c.keys.shared(body), shared);
+}
+
+Status set_wanted(Context& c, const BodyId& body, const SharedBody::Waiting& version,
                   const TierLabel& label) {
+  const std::string owner = version.bucket + "/" + version.key;
   return TierRows::edit(c, [&](TierRows& rows) -> Status {
     for (std::optional<BodyId> next = body; next;) {
-      DRUMLIN_ASSIGN(const auto shared, c.rows.get(c.keys.shared(*next)));
-      if (shared && !label.tier.empty()) break;
+      DRUMLIN_ASSIGN(auto shared, c.read<SharedBody>(c.keys.shared(*next), "shared body"));
+      if (shared && !label.tier.empty()) {
+        wait_for_parts(c, *next, std::move(*shared), version);
+        break;
+      }
       DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, *next, false));
       for (const ObjectPart& part : list.parts) {
         if (part.body != 0) DRUMLIN_TRY(set_wanted(c, rows, part.body, owner, label));
@@ -135,7 +150,19 @@ Result<Reply> change_relocation(Context& c, uint64_t body, const Change& change)
 }  // namespace
 
 Status follow_label(Context& c, const ObjectName& name, const ObjectRecord& version) {
-  return set_wanted(c, version.body, name.bucket + "/" + name.key, version.label);
+  return set_wanted(c, version.body, {name.bucket, name.incarnation, name.key, version.id},
+                    version.label);
+}
+
+Status move_unshared_parts(Context& c) {
+  for (const SharedBody::Waiting& each : std::exchange(c.unshared, {})) {
+    DRUMLIN_ASSIGN(const auto found,
+                   find_version(c.rows, c.keys, each.incarnation, each.key, each.id));
+    if (!found || found->version.marker || found->version.object.label.tier.empty()) continue;
+    probe(c.probes, "tier.parts_unshared");
+    DRUMLIN_TRY(follow_label(c, ObjectName::of(each), found->version.object));
+  }
+  return {};
 }
 
 // All parts get their label at once, and the last ones first, so one part tells for all.
@@ -145,7 +172,8 @@ Status recall(Context& c, const BodyId& body) {
   const auto part = std::ranges::find_if(list.parts, [](const auto& it) { return it.body != 0; });
   if (part == list.parts.end()) return {};
   DRUMLIN_ASSIGN(const auto row, read_relocation(c.rows, c.keys, part->body));
-  return row && !row->wanted.tier.empty() ? set_wanted(c, body, {}, {}) : Status();
+  return row && !row->wanted.tier.empty() ? set_wanted(c, body, SharedBody::Waiting(), {})
+                                          : Status();
 }
 
 Result<uint64_t> end_relocation(Context& c, uint64_t body) {

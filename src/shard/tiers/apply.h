@@ -17,5 +17,8 @@ Status recall(Context& c, const BodyId& body);
 // For a large body that has lost its owner: retires its remote objects. Returns the number of the
 // body that has its bytes in the cluster; 0: none has.
 Result<uint64_t> end_relocation(Context& c, uint64_t body);
+// Lets the parts follow their version's label that the entry has freed of their other owners. Call
+// it after the command, when the rows of versions are complete.
+Status move_unshared_parts(Context& c);
 
 }  // namespace drumlin::shard

@@ -2,6 +2,7 @@
 #include "shard/read.h"
 
 #include <algorithm>
+#include <set>
 
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
@@ -52,6 +53,25 @@ Result<std::string> answer(const Source& from, const ReadRelocations& read) {
                    decode_value<Relocation>(cursor->value(), "relocation"));
   }
   DRUMLIN_TRY(cursor->status());
+  return encode_value(out);
+}
+
+Result<std::string> answer(const Source& from, const FindTierObjects& find) {
+  NamedTierObjects out;
+  std::set<std::string_view> open;
+  for (const auto& [name, body] : find.each) {
+    DRUMLIN_ASSIGN(const auto row, read_relocation(from.view, from.keys, body));
+    const bool is_named = row && ((row->stored && row->stored->name == name) ||
+                                  (row->attempt && row->attempt->name == name));
+    is_named ? void(out.names.push_back(name)) : void(open.insert(name));
+  }
+  if (open.empty()) return encode_value(out);
+  const auto note = [&](Reader, const RetiredObject& retired) {
+    if (open.contains(retired.object.name)) out.names.push_back(retired.object.name);
+    return Status();
+  };
+  DRUMLIN_TRY(
+      each_row<RetiredObject>(from.view, from.keys.remote(Keys::RemoteRow::kRetired), note));
   return encode_value(out);
 }
 

@@ -1,7 +1,7 @@
 // Tiers: large bodies whose bytes lie on another S3 server.
 //
 // A version's TierLabel says where its bytes belong. Changing it gives each of its large bodies a
-// Relocation, and an entry in the queue of the tier. The mover (remote/tier_mover.h) works the
+// Relocation, and an entry in the queue of the tier. The mover (remote/tiers/tier_mover.h) works the
 // queue off:
 //
 //   local --BeginMove--> attempt --FinishMove--> stored, and the local body is released
@@ -189,6 +189,21 @@ struct ReadRelocations {
 struct Relocations {
   std::vector<Relocation> each;
   void fields(auto& a) { a(each); }
+};
+
+// Query: which of these objects of a tier a row names, as stored, attempt or retired.
+struct FindTierObjects {
+  struct Wanted {
+    std::string name;
+    uint64_t body = 0;  // that the name was made for
+    void fields(auto& a) { a(name, body); }
+  };
+  std::vector<Wanted> each;
+  void fields(auto& a) { a(each); }
+};
+struct NamedTierObjects {
+  std::vector<std::string> names;
+  void fields(auto& a) { a(names); }
 };
 
 // Query: whether the cluster has all bytes of an object.

@@ -192,7 +192,7 @@ std::vector<RuleCase> cases_of_sites() {
       {"", kHealthy, site(SiteRole::kStandby, [](Site s) { s.report.problem = "brief"; })},
       {"site_writes_stopped", kReady,
        site(SiteRole::kPrimary, [](Site s) { s.record.max_lag = 1ms; })},
-      {"site_fenced", kReady, site(SiteRole::kFenced, [](Site) {})},
+      {"site_fenced", kUnready, site(SiteRole::kFenced, [](Site) {})},
       {"site_not_fenced", kReady,
        site(SiteRole::kAlone, [](Site s) { s.record.step = shard::SiteStep::kFencing; })},
       {"site_lagging", kReady, site(SiteRole::kStandby, [](Site s) { s.moment.local -= 60s; })},
@@ -206,6 +206,14 @@ std::vector<RuleCase> cases_of_sites() {
        site(SiteRole::kPrimary, [](Site s) { s.report.problem = "why"; })},
       {"site_keys_differ", kReady,
        site(SiteRole::kStandby, [](Site s) { s.report.other_keys = true; })},
+      {"site_other_unreadable", kReady,
+       site(SiteRole::kPrimary,
+            [](Site s) { s.record.key = "key", s.other.unreadable.count = 1; })},
+      {"site_shares_id", kHealthy,
+       [](WellNode& n) {
+         n.facts.site.other.same_id = true;
+         n.facts.remotes.push_back({{"COLD", shard::Remote::Kind::kTier}});
+       }},
       {"site_filling", kHealthy, site(SiteRole::kPrimary, [](Site s) { s.moment = {}; })},
       {"site_changing_roles", kHealthy,
        site(SiteRole::kFrozen, [](Site s) { s.record.step = shard::SiteStep::kSwitching; })},

@@ -143,6 +143,41 @@ int run_admin_remote_change(const Settings& settings, const std::string& name,
   });
 }
 
+int run_admin_tier_unused(const Settings& settings, const std::string& name,
+                          const std::string& folder, bool as_json) {
+  return run_steps([&](Runtime& runtime) -> Status {
+    const std::string first = path_of_remote(name) + "/unused?folder=" + percent_encode(folder);
+    uint64_t listed = 0;
+    uint64_t unused = 0;
+    uint64_t bytes = 0;
+    for (std::string target = first;;) {
+      DRUMLIN_ASSIGN(const json::object page, ask_json(runtime, settings, "GET", target));
+      listed += count_in(page, "listed");
+      for (const json::value& each : page.at("objects").as_array()) {
+        ++unused;
+        bytes += count_in(each, "size");
+        fmt::print("{}\n", as_json ? json::serialize(each)
+                                   : name_for_terminal(text_in(each.as_object(), "key")));
+      }
+      if (page.contains("next")) {
+        target = first + "&after=" + percent_encode(text_in(page, "next"));
+        continue;
+      }
+      fmt::print(stderr, "{} of {} objects ({}) below {}/{} are not needed here\n", unused, listed,
+                 format_bytes(bytes), name_for_terminal(text_in(page, "bucket")),
+                 name_for_terminal(text_in(page, "folder")));
+      if (unused == 0) return {};
+      fmt::print(stderr,
+                 "Only this cluster and its other site were asked. Before you delete them, be sure "
+                 "that no further cluster has that id{}\n",
+                 optional_flag(page, "own_folder")
+                     ? ": one that an earlier release has restored or detached may have it"
+                     : "");
+      return {};
+    }
+  });
+}
+
 std::string remotes_in_words(const json::array& remotes) {
   constexpr std::string_view kRow = "{:<20} {:<7} {:<8} {:>9} {:>7}  {}\n";
   std::string out = fmt::format(kRow, "remote", "kind", "state", "backlog", "failed", "address");

@@ -29,6 +29,9 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
 // `task`: "remove", "pause", "resume" or "check".
 int run_admin_remote_change(const Settings& settings, const std::string& name,
                             const std::string& task, bool of_tier);
+// `folder`: the id of a cluster; empty: that of this one.
+int run_admin_tier_unused(const Settings& settings, const std::string& name,
+                          const std::string& folder, bool as_json);
 int run_admin_remote_list(const Settings& settings, bool only_tiers, bool json);
 
 // The table of `remote list`, for the list of GET /v1/remotes.

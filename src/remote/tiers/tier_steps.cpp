@@ -1,11 +1,11 @@
-#include "remote/tier_steps.h"
+#include "remote/tiers/tier_steps.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/hash/digest.h"
-#include "remote/tier_reader.h"
+#include "remote/tiers/tier_reader.h"
 #include "router/objects/body_reader.h"
 #include "transfer/upload.h"
 #include "xml/element.h"
@@ -25,8 +25,14 @@ Result<Blob> read_chunk(Context& c, uint32_t shard, const shard::LargeBody& body
   const uint64_t left = body.size - (uint64_t{number} * body.chunk_bytes);
   const replica::ReadChunk wanted{
       {shard, body.number, number}, 0, std::min<uint64_t>(left, body.chunk_bytes)};
-  DRUMLIN_ASSIGN(Blob bytes, c.router.bodies().read(wanted, c.deadline(), left));
-  if (bytes.crc32c() == body.crcs.at(number)) return bytes;
+  Result<Blob> bytes = c.router.bodies().read(wanted, c.deadline(), left);
+  if (bytes.ok() && bytes->crc32c() == body.crcs.at(number)) return bytes;
+  if (bytes.is(Code::kNotFound)) return bytes;
+  // A tier may have lost the object, or may have been removed while this site was away.
+  auto theirs =
+      c.other_site->read_body({shard, bodies::BodyKey::kChunks, body.number, number}, c.deadline());
+  if (theirs.ok() && theirs->crc32c() == body.crcs.at(number)) return theirs;
+  DRUMLIN_TRY(bytes.status());
   return Status(Code::kCorrupt, "a chunk does not match its checksum");
 }
 
@@ -67,6 +73,8 @@ Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
   // Another node may have changed the address, and reads would not find the object there.
   DRUMLIN_TRY(c.directory.refresh());
   if (tier.replaced.cancelled()) return {Code::kUnavailable, "the tier was changed during a move"};
+  // The command releases the local copy, so the object must be in the tier that was verified.
+  DRUMLIN_CHECK_EQ(object.id, tier.record.id);
   return c.write(shard, shard::FinishMove{{}, row.body.number, object}).status();
 }
 
@@ -163,6 +171,12 @@ Result<bool> move_body(Context& c, uint32_t shard, const shard::Relocation& row)
   return true;
 }
 
+Status fetch_from_other_site(Context& c, uint32_t shard, const shard::Relocation& row) {
+  const bodies::BodyKey first{shard, bodies::BodyKey::kChunks, row.body.number, 0};
+  DRUMLIN_TRY(c.other_site->read_body(first, c.deadline()).status());
+  return fetch_body(c, shard, row);
+}
+
 Status check_stored(S3Server& server, const shard::Relocation& row) {
   // A body that has failed is read whole, since its size may be right.
   const auto first = row.failures > 0 ? 0 : static_cast<uint32_t>(row.body.crcs.size());
@@ -173,6 +187,10 @@ Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
   const EntryPtr tier = c.directory.tier_of(retired.object);
   if (!tier) return no_such_tier();
   if (tier->record.paused) return false;
+  // A tier's id follows from its bucket and prefix, so this deletes nothing outside of them.
+  DRUMLIN_CHECK(
+      tier->record.id == retired.object.id && retired.object.name.starts_with(tier->record.prefix),
+      retired.object.name);
   S3Server& server = *tier->server;
   std::string code;
   Status deleted =

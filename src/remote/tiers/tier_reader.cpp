@@ -1,4 +1,4 @@
-#include "remote/tier_reader.h"
+#include "remote/tiers/tier_reader.h"
 
 #include <fmt/format.h>
 

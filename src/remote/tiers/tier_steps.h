@@ -18,5 +18,8 @@ Status check_stored(S3Server& server, const shard::Relocation& row);
 
 // Deletes the object, and its uploads. False: its tier is paused.
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired);
+// Gives a body that its tier has lost a local copy, which the mover then uploads again. kNotFound:
+// no other site has it.
+Status fetch_from_other_site(Context& c, uint32_t shard, const shard::Relocation& row);
 
 }  // namespace drumlin::remote

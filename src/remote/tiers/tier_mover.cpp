@@ -1,4 +1,4 @@
-#include "remote/tier_mover.h"
+#include "remote/tiers/tier_mover.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,8 @@
 
 #include "base/backoff.h"
 #include "base/search.h"
-#include "remote/tier_steps.h"
+#include "remote/tiers/tier_steps.h"
+#include "router/site_gate.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::remote {
@@ -20,6 +21,7 @@ constexpr uint32_t kScrubbedPerPass = 64;
 constexpr uint32_t kMaxDelayDoublings = 12;
 constexpr uint32_t kFailuresOfAnOutage = 4;  // in a row. No more are tried in that pass
 constexpr Duration kScrubAfterRefusal = 1min;
+constexpr Duration kAskOtherSiteEvery = 10s;  // for the bodies that the tier has lost
 
 }  // namespace
 
@@ -49,7 +51,9 @@ void TierMover::run() {
 void TierMover::serve(const std::string& tier) {
   const Duration idle_pause = std::clamp<Duration>(c_.settings.day / 10, 500ms, 10s);
   Backoff backoff(64 * c_.settings.first_retry, c_.settings.first_retry);
-  Scrub scrubbed;
+  Scrub scrubbed{static_cast<uint32_t>(
+      c_.runtime.random().stream("tier scrub").below(c_.router.shards().shards()))};
+  Instant ask_other_site{};
   // Each pass begins with another shard, so that failures in one do not starve the later ones.
   for (size_t first = 0; is_active(tier); ++first) {
     const std::vector<uint32_t> shards = c_.led_shards();
@@ -58,6 +62,12 @@ void TierMover::serve(const std::string& tier) {
     fan_out(c_.runtime, "tier shard", shards.size(), kMovedShardsAtOnce,
             [&](size_t i) { work_on(tier, shards[(first + i) % shards.size()], pass).ignore(); });
     scrub(tier, scrubbed).ignore();
+    if (!pass.with_failed_bodies.empty() && c_.runtime.clock().now() >= ask_other_site &&
+        !c_.router.site().known().record.key.empty()) {
+      for (const uint32_t shard : pass.with_failed_bodies)
+        fetch_lost_bodies(tier, shard).ignore();
+      ask_other_site = after(c_.runtime.clock(), kAskOtherSiteEvery);
+    }
     Duration pause = pass.has_worked ? Duration(0) : idle_pause;
     if (pass.failure.ok() || pass.has_worked) backoff.reset();
     if (!pass.failure.ok()) {
@@ -117,6 +127,7 @@ Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
   if (!deleted.objects.empty()) DRUMLIN_TRY(c_.write(shard, std::move(deleted)).status());
   pass.has_worked = pass.has_worked || succeeded > 0;
   const shard::TierUsage* const usage = find_named(work.usage.each, tier);
+  if (usage != nullptr && usage->failing > 0) pass.with_failed_bodies.push_back(shard);
   // The error of a damaged body stays for as long as there is one.
   if (usage == nullptr || usage->failing > 0 || failed.is(Code::kCorrupt)) return {};
   const bool has_ended = succeeded > 0 || (usage->waiting == 0 && work.retired.empty());
@@ -139,18 +150,32 @@ Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
   return row.failures > 0 ? c_.write(shard, again).status() : Status();
 }
 
+Status TierMover::fetch_lost_bodies(const std::string& tier, uint32_t shard) {
+  for (shard::ReadRelocations query{0, UINT64_MAX, kScrubbedPerPass}; !c_.stopping.cancelled();) {
+    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(shard, query));
+    for (const shard::Relocation& row : rows.each) {
+      query.first = row.body.number + 1;
+      if (row.failures == 0 || row.local != 0 || row.stored->tier != tier) continue;
+      const Status fetched = fetch_from_other_site(c_, shard, row);
+      if (fetched.is(Code::kUnavailable)) return fetched;
+    }
+    if (rows.each.size() < kScrubbedPerPass) break;
+  }
+  return {};
+}
+
 Status TierMover::scrub(const std::string& tier, Scrub& at) {
   if (c_.runtime.clock().now() < at.due) return {};
-  for (; at.shard < c_.router.shards().shards(); ++at.shard, at.body = 0) {
-    if (c_.local.leader(at.shard) != c_.origin.node ||
-        c_.local.shard_level(at.shard) < shard::kRemotes) {
+  const uint32_t shards = c_.router.shards().shards();
+  for (; at.shards_done < shards; ++at.shards_done, at.body = 0) {
+    const uint32_t shard = (at.first_shard + at.shards_done) % shards;
+    if (c_.local.leader(shard) != c_.origin.node || c_.local.shard_level(shard) < shard::kRemotes)
       continue;
-    }
     const shard::ReadRelocations query{at.body, UINT64_MAX, kScrubbedPerPass};
-    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(at.shard, query));
+    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(shard, query));
     for (const shard::Relocation& row : rows.each) {
       if (row.stored && row.stored->tier == tier && row.step == shard::MoveStep::kNone)
-        DRUMLIN_TRY(scrub_body(tier, at.shard, row));
+        DRUMLIN_TRY(scrub_body(tier, shard, row));
       at.body = row.body.number + 1;
     }
     if (rows.each.size() == kScrubbedPerPass) return {};
@@ -159,7 +184,7 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
   const Duration rest = reader_.error_of(tier).empty()
                             ? c_.settings.day
                             : std::min(c_.settings.day, kScrubAfterRefusal);
-  at = {0, 0, after(c_.runtime.clock(), rest)};
+  at = {at.first_shard, 0, 0, after(c_.runtime.clock(), rest)};
   return {};
 }
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "remote/context.h"
-#include "remote/tier_reader.h"
+#include "remote/tiers/tier_reader.h"
 
 namespace drumlin::remote {
 
@@ -27,9 +27,12 @@ class TierMover {
     // In a row. They count apart, because a full tier refuses moves until it gets the deletions.
     uint32_t failed_moves = 0;
     uint32_t failed_deletions = 0;
+    std::vector<uint32_t> with_failed_bodies = {};  // shards
   };
+  // It begins at any shard, so that frequent restarts do not starve the later ones.
   struct Scrub {
-    uint32_t shard = 0;
+    uint32_t first_shard = 0;
+    uint32_t shards_done = 0;
     uint64_t body = 0;  // the next
     Instant due{};
   };
@@ -40,6 +43,7 @@ class TierMover {
                       const Status& failure);
   Status scrub_body(const std::string& tier, uint32_t shard, const shard::Relocation& row);
   Status scrub(const std::string& tier, Scrub& at);
+  Status fetch_lost_bodies(const std::string& tier, uint32_t shard);
 
   Context& c_;
   TierReader& reader_;

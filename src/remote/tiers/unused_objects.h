@@ -1,0 +1,21 @@
+// Lists the objects in one cluster's folder of a tier that no row of this cluster or of its other
+// site names. It deletes nothing. Internal to the room.
+//
+// A row names an object from before its first byte until after its deletion. So an object that the
+// tier has listed, and that no row names afterwards, is not needed, and never will be.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+
+#include "remote/context.h"
+
+namespace drumlin::remote {
+
+// `folder`: a cluster's id; empty: that of this cluster. `after`: "next" of the page before.
+// Yields. kNotFound: no such tier. kInvalidArgument. kUnavailable: the tier, a shard or the other
+// site does not answer.
+Result<boost::json::object> list_unused_objects(Context& c, const std::string& tier,
+                                                std::string folder, const std::string& after);
+
+}  // namespace drumlin::remote

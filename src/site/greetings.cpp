@@ -1,0 +1,106 @@
+#include "site/greetings.h"
+
+#include <optional>
+
+#include "site/link.h"
+#include "site/roles.h"
+
+namespace drumlin::site {
+namespace {
+
+constexpr Duration kGreetingPoll = 250ms;
+constexpr Duration kGreetPartnerEvery = 3s;
+constexpr Duration kGreetFormerSitesEvery = 15s;
+
+bool is_partner_of(const shard::SiteView& site, const std::string& pair) {
+  return site.record.pair == pair && !site.record.key.empty();
+}
+
+bool knows_pair(const shard::SiteView& site, const std::string& pair) {
+  return is_partner_of(site, pair) || find_former(site, pair) != nullptr;
+}
+
+// The answer may be older than this site's record, so the decision reads that again.
+Result<shard::SiteView> obey_greeting(Context& c, const std::string& pair, const Standing& other) {
+  DRUMLIN_ASSIGN(shard::SiteView site, c.read_site());
+  if (!knows_pair(site, pair))
+    return Status(Code::kFailedPrecondition, "it is no longer paired with this cluster");
+  const uint64_t owner = site.record.owner;
+  auto change = react(site, pair, c.settings.cluster_id(), other, c.draw_owner());
+  const bool fences = change && change->record && change->record->role == shard::SiteRole::kFenced;
+  if (!change || (site.level < shard::kFormerSites && !fences)) return site;
+  if (fences) c.runtime.probe("site.fenced_by_greeting");
+  DRUMLIN_TRY(c.change_role(site, std::move(*change)));
+  if (site.record.owner != owner && takes_writes(site.record.role)) {
+    c.observer.log.warn("site",
+                        "the former primary had detached this cluster: it stays independent, and "
+                        "its remotes are paused");
+  }
+  return site;
+}
+
+Status greet(Context& c, Link& link, const shard::SiteView& site, const std::string& pair) {
+  const std::string id = c.settings.cluster_id();
+  DRUMLIN_ASSIGN(const Standing other,
+                 link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime));
+  DRUMLIN_ASSIGN(shard::SiteView now, obey_greeting(c, pair, other));
+  const shard::OtherSiteReport report{other.unreadable, other.cluster == id};
+  if (!is_partner_of(now, pair) || report == now.other || now.level < shard::kFormerSites)
+    return {};
+  return c.change(now, {.other = report});
+}
+
+// Runs `round(site)` at these intervals, and at once after a start or a change of the epoch.
+void in_rounds(Context& c, Duration every,
+               const std::function<void(const shard::SiteView&)>& round) {
+  Instant due{};
+  uint64_t epoch = 0;
+  while (c.runtime.sleep_for(kGreetingPoll, &c.stopping).ok() && !c.stopping.cancelled()) {
+    if (!c.leads() || !c.local.holds(0) || c.local.site(0).revision == 0) continue;
+    if (c.runtime.clock().now() < due && c.local.site(0).epoch == epoch) continue;
+    const auto site = c.read_site();
+    if (!site.ok()) continue;
+    epoch = site->record.epoch;
+    round(*site);
+    due = after(c.runtime.clock(), every);
+  }
+}
+
+}  // namespace
+
+void greet_partner(Context& c) {
+  std::optional<Link> link;
+  shard::SiteRecord linked;
+  in_rounds(c, kGreetPartnerEvery, [&](const shard::SiteView& site) {
+    const shard::SiteRecord& record = site.record;
+    if (record.key != linked.key || record.peer != linked.peer) link.reset();
+    if (record.key.empty()) return;
+    if (!link) link.emplace(c, linked = record);
+    greet(c, *link, site, record.pair).ignore();
+  });
+}
+
+void greet_former_sites(Context& c) {
+  in_rounds(c, kGreetFormerSitesEvery, [&](const shard::SiteView& site) {
+    if (!takes_writes(site.record.role)) return;
+    for (const shard::FormerSite& former : site.formers.each) {
+      shard::SiteRecord record;
+      record.pair = former.pair;
+      record.key = former.key;
+      record.peer = former.peer;
+      Link link(c, record);
+      greet(c, link, site, former.pair).ignore();
+    }
+  });
+}
+
+Result<Standing> answer_greeting(Context& c, const std::string& pair, const Standing& other) {
+  DRUMLIN_ASSIGN(const shard::SiteView site, obey_greeting(c, pair, other));
+  if (!knows_pair(site, pair))
+    return Status(Code::kFailedPrecondition, "it is no longer paired with this cluster");
+  Standing out = standing_of(site, pair, c.settings.cluster_id());
+  if (is_partner_of(site, pair)) out.unreadable = c.settings.find_unreadable();
+  return out;
+}
+
+}  // namespace drumlin::site

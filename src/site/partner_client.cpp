@@ -1,0 +1,110 @@
+#include "site/partner_client.h"
+
+#include <utility>
+
+namespace drumlin::site {
+namespace {
+
+constexpr Duration kAwayFor = 5s;
+constexpr Duration kPlacesFreshFor = 5s;  // a body that they lack is looked for again after that
+constexpr Duration kPlacesKeptFor = 1min;
+constexpr Duration kCatchUpPoll = 200ms;
+
+}  // namespace
+
+PartnerClient::PartnerClient(Context& c)
+    : c_(c), scanning_(c.runtime.scheduler(), c.runtime.clock()) {}
+
+std::shared_ptr<Link> PartnerClient::link_to(const shard::SiteRecord& record) {
+  if (link_ == nullptr || record.key != linked_.key || record.peer != linked_.peer) {
+    linked_ = record;
+    link_ = std::make_shared<Link>(c_, record);
+  }
+  return link_;
+}
+
+Status PartnerClient::scan(uint32_t shard) {
+  Places places{shard, {}, {}};
+  shard::LocateBodies query;
+  do {
+    DRUMLIN_ASSIGN(auto page, c_.ask<shard::LocatedBodies>(shard, query));
+    for (shard::LocatedBodies::Each& each : page.each)
+      places.of_body.emplace(each.body, std::move(each.place));
+    query.after = std::move(page.last);
+  } while (!query.after.empty());
+  places.scanned = c_.runtime.clock().now();
+  places_ = std::make_shared<const Places>(std::move(places));
+  c_.runtime.spawn("places of bodies", [this, scanned = places_->scanned] {
+    c_.runtime.sleep_for(kPlacesKeptFor, &c_.stopping).ignore();
+    if (places_ != nullptr && places_->scanned == scanned) places_.reset();
+  });
+  return {};
+}
+
+Result<shard::BodyPlace> PartnerClient::locate(const shard::BodyId& body, Instant deadline) {
+  if (!scanning_.lock(deadline).ok())
+    return Status(Code::kUnavailable, "another body is being looked for");
+  const Mutex::Guard guard(scanning_, Mutex::Adopt());
+  const bool will_do = places_ != nullptr && places_->shard == body.shard &&
+                       (places_->of_body.contains(body) ||
+                        c_.runtime.clock().now() - places_->scanned < kPlacesFreshFor);
+  if (!will_do) DRUMLIN_TRY(scan(body.shard));
+  const auto found = places_->of_body.find(body);
+  if (found == places_->of_body.end()) return Status(Code::kNotFound, "no version has this body");
+  return found->second;
+}
+
+Result<Blob> PartnerClient::read_body(const bodies::BodyKey& body, Instant deadline) {
+  if (!c_.gate.is_known())
+    return Status(Code::kUnavailable, "the role of this site is not known yet");
+  if (c_.gate.known().record.key.empty()) return Status(Code::kNotFound, "there is no other site");
+  if (c_.runtime.clock().now() < away_until_)
+    return Status(Code::kUnavailable, "the other site does not answer");
+  const std::shared_ptr<Link> link = link_to(c_.gate.known().record);
+  const bool is_large = body.generation == bodies::BodyKey::kChunks;
+  const shard::BodyId id{body.shard, body.index,
+                         is_large ? shard::BodyKind::kLarge : shard::BodyKind::kInline,
+                         is_large ? 0 : body.n};
+  DRUMLIN_ASSIGN(shard::BodyPlace place, locate(id, deadline));
+  auto bytes =
+      link->ask(ReadPlace{body.shard, std::move(place), is_large ? body.n : 0}, kShortRequestTime);
+  if (bytes.is(Code::kUnavailable)) away_until_ = after(c_.runtime.clock(), kAwayFor);
+  DRUMLIN_TRY(bytes.status());
+  c_.runtime.probe("site.body_of_other_site");
+  return Blob(std::move(*bytes));
+}
+
+Result<std::optional<router::TierCensus>> PartnerClient::standby_in_tier(const std::string& tier) {
+  const std::optional<router::TierCensus> none;
+  const auto site = c_.gate.read(c_.deadline());
+  if (site.is(Code::kUnsupported)) return none;
+  DRUMLIN_TRY(site.status());
+  if (site->record.role == shard::SiteRole::kAlone || site->record.follows() ||
+      site->record.role == shard::SiteRole::kFenced) {
+    return none;
+  }
+  const CountTier request{tier, c_.now()};
+  // The standby shows that moment after a cycle or two.
+  const Instant end = after(c_.runtime.clock(), 2 * c_.settings.cut_interval + 2s);
+  for (;;) {
+    auto census = link_to(site->record)->ask(request, kShortRequestTime);
+    if (census.ok()) return std::optional(std::move(*census));
+    if (!census.is(Code::kUnavailable) || c_.runtime.clock().now() >= end) return census.status();
+    DRUMLIN_TRY(c_.runtime.sleep_for(kCatchUpPoll, &c_.stopping));
+  }
+}
+
+Result<shard::NamedTierObjects> PartnerClient::find_tier_objects(
+    uint32_t shard, const shard::FindTierObjects& find) {
+  DRUMLIN_ASSIGN(const shard::SiteView site, c_.gate.read(c_.deadline()));
+  if (site.record.key.empty()) return shard::NamedTierObjects();
+  const auto answer = link_to(site.record)->ask(AskShard<shard::FindTierObjects>{shard, find});
+  if (answer.ok())
+    return decode_value<shard::NamedTierObjects>(*answer, "answer of the other site");
+  return Status(Code::kUnavailable,
+                "the other site may need these objects, and cannot tell (" +
+                    answer.status().message() +
+                    "). If it is gone for good, run `drumlin admin site detach`");
+}
+
+}  // namespace drumlin::site

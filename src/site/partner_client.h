@@ -1,0 +1,44 @@
+// PartnerClient: what this node asks of the other site for other rooms (router/other_site.h).
+// Internal to the room.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "router/other_site.h"
+#include "runtime/sync.h"
+#include "site/link.h"
+
+namespace drumlin::site {
+
+class PartnerClient final : public router::OtherSite {
+ public:
+  explicit PartnerClient(Context& c);
+
+  Result<Blob> read_body(const bodies::BodyKey& body, Instant deadline) override;
+  Result<std::optional<router::TierCensus>> standby_in_tier(const std::string& tier) override;
+  Result<shard::NamedTierObjects> find_tier_objects(uint32_t shard,
+                                                    const shard::FindTierObjects& find) override;
+
+ private:
+  // Rows lead only from versions to bodies, so the way back takes a scan of the shard. A lost drive
+  // needs it for each of its bodies, so the last one is kept for a while.
+  struct Places {
+    uint32_t shard = 0;
+    Instant scanned{};
+    std::map<shard::BodyId, shard::BodyPlace> of_body;
+  };
+  Result<shard::BodyPlace> locate(const shard::BodyId& body, Instant deadline);
+  Status scan(uint32_t shard);
+  std::shared_ptr<Link> link_to(const shard::SiteRecord& record);
+
+  Context& c_;
+  std::shared_ptr<Link> link_;
+  shard::SiteRecord linked_;
+  Instant away_until_{};  // a large body must not wait for a timeout at each of its chunks
+  Mutex scanning_;
+  std::shared_ptr<const Places> places_;
+};
+
+}  // namespace drumlin::site

@@ -1,0 +1,478 @@
+"""Two sites after a change of roles: who takes writes, who owns the remotes, whose rights count, and how each site
+gets lost bytes from the other."""
+
+import glob
+import json
+import os
+import random
+import shutil
+import time
+import typing
+import unittest
+
+import botocore.exceptions
+
+from with_api import Json, call_api, eventually
+from with_remotes import MIB, Client, keys_in, read, versioned_bucket, wait_for
+from with_sites import WithSites, two_sites
+from world import REGION, World, new_client
+
+TIERS = {"lifecycle.day_ms": "2000", "tiers.delete_delay_ms": "2000", "timers.reader_patience_ms": "500",
+         "timers.leftovers_ms": "500"}
+REPLICATION = """<ReplicationConfiguration><Role></Role><Rule><Status>Enabled</Status><Priority>1</Priority>
+<Filter><Prefix></Prefix></Filter><DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>
+<DeleteReplication><Status>Enabled</Status></DeleteReplication>
+<Destination><Bucket>arn:aws:s3:::far</Bucket></Destination></Rule></ReplicationConfiguration>"""
+KEYS = [f"key-{number}" for number in range(6)]
+
+
+def content(seed: object, size: int = 3 * MIB) -> bytes:
+    return random.Random(str(seed)).randbytes(size)
+
+
+def erase_all(s3: Client, bucket: str) -> None:
+    listed = s3.list_object_versions(Bucket=bucket)
+    for each in listed.get("Versions", []) + listed.get("DeleteMarkers", []):
+        s3.delete_object(Bucket=bucket, Key=each["Key"], VersionId=each["VersionId"])
+
+
+class WithForks(WithSites):
+    def admin(self, world: World, *words: str) -> str:
+        return self.succeeded(self.drumlin(world, "admin", *words))
+
+    def further_cluster(self, shares_keys: bool = False) -> World:
+        world = World(1, {"cluster.shards": "16", "site.cut_ms": "200"}, False)
+        if shares_keys:
+            two_sites.share_keys(self.first.cluster, world.cluster)
+        return self.enterContext(world)
+
+    def add_remote(self, at: World, group: str, name: str, server: World, bucket: str) -> None:
+        keys = server.cluster.keys
+        self.admin(at, group, "add", name, f"{server.nodes[0].s3}/{bucket}", f"--access-key={keys['access_key']}",
+                   f"--secret-key={keys['secret_key']}")
+
+    def remote(self, world: World, name: str) -> Json:
+        return self.api(world, 200, "GET", f"/v1/remotes/{name}")
+
+    def replicate_to(self, far: World, at: World | None = None, source: str = "source", to: str = "copies") -> None:
+        self.add_remote(at or self.first, "remote", "far", far, to)
+        self.api(at or self.first, 200, "PUT", f"/v1/s3/{source}?replication", REPLICATION.encode())
+
+    def start_with_destination(self) -> World:
+        self.start(settings={"notifications.retry_ms": "50"})
+        far = self.further_cluster()
+        versioned_bucket(self.first.s3(), "source")
+        versioned_bucket(far.s3(), "copies")
+        self.replicate_to(far)
+        return far
+
+    def await_copies(self, world: World) -> None:
+        def is_done() -> bool:
+            state = self.remote(world, "far")
+            return state["backlog"] == 0 and not any(each["scanning"] for each in state["buckets"])
+
+        wait_for("the destination has all changes", is_done)
+
+    def start_node(self, world: World) -> None:
+        """Without waiting for readiness, which a fenced site never has."""
+        world.nodes[0].start()
+        wait_for("the node answers", lambda: self.status(world))
+
+    def await_role(self, world: World, role: str) -> None:
+        wait_for(f"the role is {role}", lambda: self.status(world).get("role") == role)
+
+    def create_user(self, name: str) -> Json:
+        self.admin(self.first, "users", "create", name)
+        return dict(json.loads(self.admin(self.first, "keys", "create", name, "--json")))
+
+    @staticmethod
+    def client_of(world: World, key: Json) -> Client:
+        return new_client("s3", endpoint_url=world.nodes[0].s3, aws_access_key_id=key["access_key"],
+                          aws_secret_access_key=key["secret_key"], region_name=REGION)
+
+
+class Writers(WithForks):
+    def test_a_primary_with_max_lag_acknowledges_nothing_after_its_start(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.follow(self.second, "--max-lag", "5s")
+        self.first.nodes[0].kill()
+        self.sites.link.cut()
+        self.site(self.second, "promote")
+        for _ in range(3):
+            self.first.nodes[0].start()
+            answers: list[int] = []
+            for _ in range(20_000):
+                try:
+                    answers.append(call_api(self.first, "PUT", "/v1/kv/keys/k", b"v")[0])
+                except OSError:
+                    time.sleep(0.002)
+                if len(answers) == 50:
+                    break
+            self.assertEqual(set(answers), {503})
+            self.first.nodes[0].kill()
+
+    def test_the_first_primary_is_fenced_after_its_successor_has_got_another_standby(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.follow(self.second)
+        self.sites.link.cut()
+        self.api(self.first, 204, "PUT", "/v1/kv/keys/only-here", b"v")
+        self.first.nodes[0].kill()
+        self.site(self.second, "promote")
+        self.site(self.second, "detach")
+        third = self.further_cluster(shares_keys=True)
+        self.site(third, "follow", self.second.nodes[0].api, "--own-url", third.nodes[0].api)
+        self.sites.link.mend()
+        self.start_node(self.first)
+        self.await_role(self.first, "fenced")
+        self.assertEqual([each["key"] for each in self.lost(self.first)], ["only-here"])
+        self.refused(self.sites.follow(self.first.cluster, "--discard-lost"), "it can have one standby")
+        self.site(self.second, "detach")
+        self.follow(self.first, "--discard-lost")
+        self.assert_no_differences(self.first)
+
+    def test_a_directory_from_before_a_switch_is_fenced(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.follow(self.second)
+        data = self.first.nodes[0].data
+        self.first.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        self.first.cluster.start()
+        self.site(self.second, "switch")
+        self.first.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        self.start_node(self.first)
+        self.await_role(self.first, "fenced")
+        self.api(self.second, 204, "PUT", "/v1/kv/keys/k", b"v")
+        self.follow(self.first, "--discard-lost")
+        self.assertEqual(self.api(self.first, 200, "GET", "/v1/kv/keys/k")["value"], b"v")
+
+    def test_a_fail_back_sends_only_what_was_appended(self) -> None:
+        self.start()
+        size, more = 24 * MIB, 2 * MIB
+        old, new = self.first.s3(), self.second.s3()
+        old.create_bucket(Bucket="logs")
+        for key in ("longer there", "longer here"):
+            old.put_object(Bucket="logs", Key=key, Body=content(key, size))
+        self.follow(self.second)
+        self.sites.link.cut()
+        old.put_object(Bucket="logs", Key="longer here", Body=content(1, more), WriteOffsetBytes=size)
+        self.site(self.second, "promote")
+        new.put_object(Bucket="logs", Key="longer there", Body=content(2, more), WriteOffsetBytes=size)
+        self.sites.link.mend()
+        self.await_role(self.first, "fenced")
+        before = self.sites.link.bytes
+        self.follow(self.first, "--discard-lost")
+        self.assertLess(self.sites.link.bytes - before, 2 * more)
+        self.site(self.first, "switch")
+        old.put_object(Bucket="logs", Key="longer here", Body=b"end", WriteOffsetBytes=size)
+        self.catch_up(self.second)
+        for s3 in (old, new):
+            self.assertTrue(read(s3, "logs", "longer here") == content("longer here", size) + b"end")
+            self.assertTrue(read(s3, "logs", "longer there") == content("longer there", size) + content(2, more))
+        self.admin(self.first, "verify")
+
+
+class Rights(WithForks):
+    def test_a_deleted_key_reads_nothing_that_was_written_later(self) -> None:
+        self.start()
+        self.first.s3().create_bucket(Bucket="data")
+        self.admin(self.first, "users", "create", "ann")
+        self.first.s3().put_bucket_policy(Bucket="data", Policy=json.dumps({"Statement": [
+            {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam:::user/ann"}, "Action": "s3:*",
+             "Resource": ["arn:aws:s3:::data", "arn:aws:s3:::data/*"]}]}))
+        self.follow(self.second)
+        for turn in range(3):
+            key = json.loads(self.admin(self.first, "keys", "create", "ann", "--json"))
+            self.catch_up(self.second)
+            ann = self.client_of(self.second, key)
+            self.sites.link.cut()
+            self.admin(self.first, "keys", "delete", key["access_key"])
+            self.first.s3().put_object(Bucket="data", Key=f"secret{turn}")
+            self.assert_s3_error("NoSuchKey", ann.get_object, Bucket="data", Key=f"secret{turn}")
+            self.sites.link.mend()
+            for _ in range(20_000):
+                with self.assertRaises(botocore.exceptions.ClientError) as caught:
+                    ann.get_object(Bucket="data", Key=f"secret{turn}")
+                if caught.exception.response["Error"]["Code"] == "InvalidAccessKeyId":
+                    break
+            else:
+                self.fail("the key still works")
+
+    def test_lost_revocations_are_named_first_and_a_fenced_site_takes_further_ones(self) -> None:
+        self.start()
+        keys = {name: self.create_user(name) for name in ("ann", "bob", "cy", "dee")}
+        self.client_of(self.first, keys["dee"]).create_bucket(Bucket="data")
+        self.follow(self.second)
+        self.sites.link.cut()
+        self.first.s3().put_object(Bucket="data", Key="k")
+        self.admin(self.first, "users", "create", "new")
+        self.admin(self.first, "keys", "delete", keys["ann"]["access_key"])
+        self.admin(self.first, "users", "disable", "bob")
+        self.admin(self.first, "users", "delete", "cy")
+        self.site(self.second, "promote")
+        self.sites.link.mend()
+        self.await_role(self.first, "fenced")
+        lost = [(each.get("name", each.get("key")), each.get("what"), each.get("subject"))
+                for each in self.lost(self.first)]
+        self.assertEqual(lost[:3], [("ann", "key deleted", keys["ann"]["access_key"]), ("bob", "disabled", None),
+                                    ("cy", "deleted", None)])
+        self.assertCountEqual(lost[3:], [("new", "created", None), ("k", None, None)])
+        self.assertIn("users REVOKED   user bob: disabled", self.site(self.first, "lost"))
+
+        eventually(lambda: call_api(self.first, "GET", "/health/ready")[0] == 503)
+        dee = self.client_of(self.first, keys["dee"])
+        headers = dee.head_object(Bucket="data", Key="k")["ResponseMetadata"]["HTTPHeaders"]
+        self.assertEqual(headers["x-drumlin-as-of"], self.status(self.first)["as_of"])
+        self.admin(self.first, "keys", "delete", keys["dee"]["access_key"])
+        self.assert_s3_error("InvalidAccessKeyId", dee.get_object, Bucket="data", Key="k")
+        self.refused(self.drumlin(self.first, "admin", "users", "enable", "bob"), "takes no writes")
+
+
+class Remotes(WithForks):
+    def assert_leaves_the_copies_alone(self, fork: World, far: World) -> None:
+        erase_all(fork.s3(), "source")
+        eventually(lambda: "remote_paused" in self.conditions(fork))
+        time.sleep(12)  # after a change of roles, deliveries first wait out the other site's leases
+        self.assertEqual(keys_in(far.s3(), "copies"), KEYS)
+
+    def write_keys(self, world: World, body: bytes = b"") -> None:
+        for key in KEYS:
+            world.s3().put_object(Bucket="source", Key=key, Body=body)
+
+    def test_a_detached_standby_uses_no_remote_until_it_is_resumed(self) -> None:
+        far = self.start_with_destination()
+        self.write_keys(self.first)
+        self.await_copies(self.first)
+        self.follow(self.second)
+        self.site(self.second, "detach")
+        self.assert_leaves_the_copies_alone(self.second, far)
+        self.assertNotIn("remote_paused", self.conditions(self.first))
+        self.admin(self.second, "remote", "resume", "far")
+        wait_for("it owns the destination", lambda: not keys_in(far.s3(), "copies"))
+
+    def test_a_standby_that_its_primary_has_detached_is_promoted_as_a_fork(self) -> None:
+        far = self.start_with_destination()
+        self.write_keys(self.first)
+        self.await_copies(self.first)
+        self.follow(self.second)
+        self.site(self.first, "detach")
+        self.site(self.second, "promote")
+        self.await_role(self.second, "none")
+        self.assertIn("had detached this cluster", self.status(self.second)["problem"])
+        self.assert_leaves_the_copies_alone(self.second, far)
+        self.first.s3().put_object(Bucket="source", Key="later")
+
+    def test_the_current_versions_get_on_top_of_those_of_a_late_primary(self) -> None:
+        far = self.start_with_destination()
+        self.follow(self.second)
+        far.nodes[0].kill()
+        self.write_keys(self.first, b"old")
+        self.catch_up(self.second)
+        self.first.nodes[0].kill()
+        self.sites.link.cut()
+        far.cluster.start()
+        self.site(self.second, "promote")
+        self.write_keys(self.second, b"new")
+
+        def all_are(body: bytes) -> typing.Callable[[], bool]:
+            theirs = far.s3()
+            return lambda: [read(theirs, "copies", key) for key in keys_in(theirs, "copies")] == [body] * len(KEYS)
+
+        wait_for("the new primary has copied", all_are(b"new"))
+        self.await_copies(self.second)
+        self.start_node(self.first)
+        wait_for("the old one has sent its backlog", all_are(b"old"))
+        self.sites.link.mend()
+        wait_for("the current versions are on top again", all_are(b"new"))
+
+    def test_a_bucket_outlasts_the_deletes_that_it_must_repeat(self) -> None:
+        far = self.start_with_destination()
+        s3 = self.first.s3()
+        self.write_keys(self.first)
+        self.await_copies(self.first)
+        far.nodes[0].kill()
+        erase_all(s3, "source")
+        self.assertIn("repeat permanent deletes",
+                      self.assert_s3_error("BucketNotEmpty", s3.delete_bucket, Bucket="source"))
+        far.cluster.start()
+        self.await_copies(self.first)
+        self.write_keys(self.first)
+        erase_all(s3, "source")
+        s3.delete_bucket(Bucket="source")
+        self.assertNotIn("Versions", far.s3().list_object_versions(Bucket="copies"))
+
+    def test_an_undone_delete_and_a_checksum_reach_the_other_side(self) -> None:
+        far = self.start_with_destination()
+        self.replicate_to(self.first, at=far, source="copies", to="source")
+        ours, theirs = self.first.s3(), far.s3()
+        sent = ours.put_object(Bucket="source", Key="ours", Body=b"v", ChecksumAlgorithm="SHA256")
+        theirs.put_object(Bucket="copies", Key="theirs")
+        wait_for("both have both", lambda: len(keys_in(ours, "source")) == len(keys_in(theirs, "copies")) == 2)
+        copy = theirs.head_object(Bucket="copies", Key="ours", ChecksumMode="ENABLED")
+        self.assertEqual(copy["ChecksumSHA256"], sent["ChecksumSHA256"])
+        for key in ("ours", "theirs"):
+            theirs.delete_object(Bucket="copies", Key=key)
+        wait_for("the markers come", lambda: not keys_in(ours, "source"))
+        for marker in ours.list_object_versions(Bucket="source")["DeleteMarkers"]:
+            ours.delete_object(Bucket="source", Key=marker["Key"], VersionId=marker["VersionId"])
+        wait_for("they are back there", lambda: keys_in(theirs, "copies") == ["ours", "theirs"])
+        self.await_copies(far)
+        self.assertEqual(keys_in(ours, "source"), ["ours", "theirs"])
+
+
+class Bodies(WithForks):
+    def flip_in(self, world: World, piece: bytes) -> None:
+        data, found = world.nodes[0].data, 0
+        for path in glob.glob(f"{data}/segments/*.seg") + glob.glob(f"{data}/large/*/*"):
+            with open(path, "r+b") as file:
+                if (at := file.read().find(piece)) >= 0:
+                    file.seek(at)
+                    file.write(bytes([piece[0] ^ 4]))
+                    found += 1
+        self.assertGreater(found, 0)
+
+    def await_repair(self, world: World) -> None:
+        wait_for("it is repaired", lambda: "objects_damaged" not in self.conditions(world))
+
+    def test_two_single_machines_heal_each_other(self) -> None:
+        self.start()
+        objects = {"small": content(1, 50_000), "large": content(2), "small at first": content(3, 50_000),
+                   "large at first": content(4)}
+        self.first.s3().create_bucket(Bucket="data")
+        for key, body in objects.items():
+            self.first.s3().put_object(Bucket="data", Key=key, Body=body)
+        self.follow(self.second)
+        self.sites.link.cut()
+        for world in (self.first, self.second):
+            world.cluster.stop()
+        for key, body in objects.items():
+            self.flip_in(self.first if key.endswith("first") else self.second, body[20_000:20_032])
+        for world in (self.first, self.second):
+            world.cluster.start()
+            self.assertEqual(self.drumlin(world, "admin", "repair", "--deep").returncode, 1)
+        self.sites.link.mend()
+        for world in (self.first, self.second):
+            self.await_repair(world)
+            self.assertTrue({key: read(world.s3(), "data", key) for key in objects} == objects)
+        self.site(self.second, "switch")
+
+    def test_no_switch_to_a_site_that_cannot_read_an_object(self) -> None:
+        self.start()
+        self.first.s3().create_bucket(Bucket="data")
+        self.first.s3().put_object(Bucket="data", Key="rotten", Body=content(1))
+        self.follow(self.second)
+        for world in (self.first, self.second):
+            world.cluster.stop()
+            self.flip_in(world, content(1)[20_000:20_032])
+            world.cluster.start()
+        self.assertEqual(self.drumlin(self.second, "admin", "repair", "--deep").returncode, 1)
+        self.refused(two_sites.command(self.second.cluster, "switch"), 'cannot read 1 object ("data/rotten")')
+        self.refused(two_sites.command(self.second.cluster, "verify"), "has lost bytes")
+        eventually(lambda: "site_other_unreadable" in self.conditions(self.first))
+        self.assertIn("data/rotten", self.site(self.first, "status"))
+        self.first.s3().delete_object(Bucket="data", Key="rotten")
+        wait_for("the switch works", lambda: two_sites.command(self.second.cluster, "switch").returncode == 0)
+
+
+class Tiers(WithForks):
+    def start_with_tier(self) -> None:
+        self.start(settings=TIERS)
+        self.server = self.further_cluster()
+        self.first.s3().create_bucket(Bucket="data")
+        self.add_tier("OLD")
+
+    def add_tier(self, name: str) -> None:
+        self.server.s3().create_bucket(Bucket=name.lower())
+        self.add_remote(self.first, "tier", name, self.server, name.lower())
+
+    def move_to(self, tier: str) -> None:
+        self.first.s3().put_bucket_lifecycle_configuration(Bucket="data", LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {}, "Transitions": [{"Days": 0, "StorageClass": tier}]}]})
+
+    def await_stored(self, world: World, tier: str, bodies: int) -> None:
+        wait_for(f"{tier} stores {bodies} bodies", lambda: self.remote(world, tier)["tier"]["bodies"] == bodies)
+
+    def move_two_objects(self) -> None:
+        self.start_with_tier()
+        for key in KEYS[:2]:
+            self.first.s3().put_object(Bucket="data", Key=key, Body=content(key))
+        self.move_to("OLD")
+        self.follow(self.second)
+        for world in (self.first, self.second):
+            self.await_stored(world, "OLD", 2)
+
+    def assert_readable(self, world: World) -> None:
+        for key in KEYS[:2]:
+            self.assertTrue(read(world.s3(), "data", key) == content(key))
+
+    def folder_of(self, world: World) -> str:
+        return str(self.api(world, 200, "GET", "/v1/status")["cluster"])
+
+    def test_a_tier_stays_until_the_standby_has_left_it(self) -> None:
+        self.move_two_objects()
+        self.second.nodes[0].kill()
+        self.add_tier("NEW")
+        self.move_to("NEW")
+        self.await_stored(self.first, "NEW", 2)
+        self.refused(self.drumlin(self.first, "admin", "tier", "remove", "OLD"), "the standby may still need")
+        # The operator deletes the objects all the same.
+        for key in keys_in(self.server.s3(), "old"):
+            self.server.s3().delete_object(Bucket="old", Key=key)
+        self.second.cluster.start()
+        wait_for("the standby knows the tier", lambda: call_api(self.second, "GET", "/v1/remotes/NEW")[0] == 200)
+        self.await_stored(self.second, "NEW", 2)
+        self.admin(self.first, "tier", "remove", "OLD")
+        self.site(self.second, "switch")
+        self.assert_readable(self.second)
+
+    def test_an_object_that_the_tier_has_lost_comes_from_the_other_site(self) -> None:
+        self.move_two_objects()
+        theirs = self.server.s3()
+        lost = [key for key in keys_in(theirs, "old") if key.startswith(self.folder_of(self.first))]
+        for key in lost:
+            theirs.delete_object(Bucket="old", Key=key)
+        wait_for("they are uploaded again", lambda: len(keys_in(theirs, "old")) == 4)
+        self.assert_readable(self.first)
+
+    def test_unused_objects_are_those_that_neither_site_needs(self) -> None:
+        self.move_two_objects()
+        first, second = self.folder_of(self.first), self.folder_of(self.second)
+        self.assertNotEqual(first, second)
+
+        def unused(*flags: str) -> list[str]:
+            return self.admin(self.second, "tier", "unused", "OLD", *flags).split()
+
+        stray = f"{second}/3/7.1-00000000000000aa"
+        for key in (stray, f"{second}/notes.txt"):
+            self.server.s3().put_object(Bucket="old", Key=key)
+        self.assertEqual((unused(), unused("--folder", first)), ([stray], []))
+        self.first.nodes[0].kill()
+        self.site(self.second, "promote")
+        self.refused(self.drumlin(self.second, "admin", "tier", "unused", "OLD", "--folder", first), "cannot tell")
+        self.site(self.second, "detach")
+        listed = unused("--folder", first)
+        self.assertEqual(len(listed), 2)
+        for key in listed:
+            self.server.s3().delete_object(Bucket="old", Key=key)
+        self.assert_readable(self.second)
+        self.refused(self.drumlin(self.second, "admin", "tier", "unused", "OLD", "--folder", ".."), "32 hexadecimal")
+
+    def test_parts_move_once_no_other_version_shares_them(self) -> None:
+        self.start_with_tier()
+        s3 = self.first.s3()
+        s3.put_bucket_versioning(Bucket="data", VersioningConfiguration={"Status": "Enabled"})
+        earlier = s3.put_object(Bucket="data", Key="log", Body=content(1))["VersionId"]
+        s3.put_object(Bucket="data", Key="log", Body=content(2), WriteOffsetBytes=3 * MIB)
+        self.move_to("OLD")
+        self.await_stored(self.first, "OLD", 1)
+        s3.delete_object(Bucket="data", Key="log", VersionId=earlier)
+        self.await_stored(self.first, "OLD", 2)
+        self.assertTrue(read(s3, "data", "log") == content(1) + content(2))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,1 @@
+drumlin_test(NAME site_test DEPS site)
