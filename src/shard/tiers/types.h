@@ -1,8 +1,8 @@
 // Tiers: large bodies whose bytes lie on another S3 server.
 //
 // A version's TierLabel says where its bytes belong. Changing it gives each of its large bodies a
-// Relocation, and an entry in the queue of the tier. The mover (remote/tiers/tier_mover.h) works the
-// queue off:
+// Relocation, and an entry in the queue of the tier. The mover (remote/tiers/tier_mover.h) works
+// the queue off:
 //
 //   local --BeginMove--> attempt --FinishMove--> stored, and the local body is released
 //   stored --BeginLocalCopy, KeepLocalCopy--> local again, under a new number
