@@ -132,6 +132,33 @@ class Writers(WithForks):
         self.follow(self.first, "--discard-lost")
         self.assert_no_differences(self.first)
 
+    def test_a_directory_from_before_the_pair_was_formed_again_is_fenced(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.follow(self.second)
+        self.site(self.first, "detach")
+        data = self.first.nodes[0].data
+        self.first.cluster.stop()
+        shutil.copytree(data, data + ".old")
+        self.first.cluster.start()
+        self.follow(self.second)
+        self.site(self.second, "switch")
+        self.first.cluster.stop()
+        shutil.rmtree(data)
+        os.rename(data + ".old", data)
+        self.start_node(self.first)
+        self.await_role(self.first, "fenced")
+        self.assertEqual(self.status(self.second)["role"], "primary")
+
+    def test_a_fenced_site_keeps_its_shared_port_open(self) -> None:
+        self.start(settings={"ports.shared": "true", "node.host": "a"})
+        self.first.s3(retries=8).create_bucket(Bucket="data")
+        self.follow(self.second)
+        self.site(self.second, "promote")
+        wait_for("it is not ready", lambda: "site_fenced" in self.conditions(self.first))
+        time.sleep(3)  # the port follows the conditions within a second
+        self.assertEqual(keys_in(self.first.s3(retries=1), "data"), [])
+
     def test_a_directory_from_before_a_switch_is_fenced(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys")
@@ -174,6 +201,23 @@ class Writers(WithForks):
             self.assertTrue(read(s3, "logs", "longer here") == content("longer here", size) + b"end")
             self.assertTrue(read(s3, "logs", "longer there") == content("longer there", size) + content(2, more))
         self.admin(self.first, "verify")
+
+    def test_an_overwrite_with_equal_crcs_reaches_the_standby(self) -> None:
+        self.start()
+        s3 = self.first.s3(request_checksum_calculation="when_required")
+        s3.create_bucket(Bucket="logs")
+        self.follow(self.second)
+        first = content(1, 5 * MIB)
+        # Adding the polynomial of CRC-32C at any place leaves that checksum as it is.
+        second = bytes(a ^ b for a, b in zip(first, bytes.fromhex("f176ec0501"))) + first[5:]
+        for parts in ([first], [second, b"more"]):
+            upload = {"Bucket": "logs", "Key": "key"}
+            upload["UploadId"] = s3.create_multipart_upload(**upload)["UploadId"]
+            tags = [{"PartNumber": number, "ETag": s3.upload_part(**upload, PartNumber=number, Body=part)["ETag"]}
+                    for number, part in enumerate(parts, 1)]
+            s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": tags})
+            self.catch_up(self.second)
+            self.assertTrue(read(self.second.s3(), "logs", "key") == b"".join(parts))
 
 
 class Rights(WithForks):

@@ -22,6 +22,7 @@ template <typename A>
 void fields(A& a, ObjectPart& v) {
   a(v.number, v.body, v.size, v.chunk_bytes, v.checksums);
   a.required(128, "sealed as", v.sealed_as, kCapture);
+  a.added(1, v.onto, kSharedParts);
 }
 template <typename A>
 void fields(A& a, ObjectParts& v) {

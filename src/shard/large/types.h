@@ -82,6 +82,9 @@ struct ObjectPart {
   // Of an encrypted part: the number that its nonces were made of, if that is not `body`. A part
   // from a backup keeps that of its original, and an appended one has a random number.
   uint64_t sealed_as = 0;
+  // Of an appended part: content_of() the object that it was appended to; 0: unknown. It tells a
+  // standby which of its own objects has exactly the bytes before this part.
+  uint64_t onto = 0;
   bool operator==(const ObjectPart&) const = default;
 
   uint64_t nonce() const { return sealed_as != 0 ? sealed_as : body; }

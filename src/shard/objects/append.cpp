@@ -8,6 +8,7 @@
 #include "shard/large/parts.h"
 #include "shard/objects/apply.h"
 #include "shard/objects/kept_versions.h"
+#include "shard/site/items.h"
 
 namespace drumlin::shard {
 namespace {
@@ -72,6 +73,8 @@ Result<Reply> apply(Context& c, const Append& append) {
   const LargeBody& body = append.large;
   list.parts.push_back(
       {number, body.number, append.part_size(), body.chunk_bytes, {}, append.sealed_as});
+  if (append.extends() && c.state.level >= kSharedParts)
+    list.parts.back().onto = content_of(*before);
   const Stored stored{append.object_size(), c.new_list_of_parts()};
   c.write(c.keys.parts_of_object(stored.body), list);
 

@@ -87,44 +87,51 @@ class LocalItems {
       return none;
     }
     const bool sealed = !wanted.attributes.seal.empty();
-    DRUMLIN_ASSIGN(const size_t equal, count_equal_parts(present->body, sealed, item.parts));
-    for (std::optional<BodyId> next = present->body; next && equal > 0;) {
+    const auto ours = parts_of(view_, keys_, present->body, sealed);
+    if (ours.is(Code::kCorrupt)) return none;  // after a salvage
+    DRUMLIN_TRY(ours.status());
+    // Only the identity of an object proves equal bytes: a user can make CRCs match.
+    const auto is_common = [&](size_t count) {
+      if (count == 0 || count > std::min(item.parts.size(), ours->size())) return false;
+      const uint64_t own = count < ours->size() ? (*ours)[count].onto : content_of(*present);
+      const bool is_whole = count == item.parts.size();
+      return own != 0 && own == (is_whole ? content_of(wanted) : item.parts[count].part.onto);
+    };
+    for (std::optional<BodyId> next = present->body; next;) {
       DRUMLIN_ASSIGN(const ObjectParts list, list_of(view_, keys_, *next, sealed));
-      if (list.count() > equal) {
+      if (!is_common(list.count())) {
         next = list.previous;
         continue;
       }
       // An item without further parts takes that body itself. No other version may keep it then.
-      // Equal parts without an append are an overwrite, whose checksums could match by chance.
       const bool undoes_appends =
           *next != present->body && present->id == name.id &&
           (next->kind == BodyKind::kLarge) == (item.parts[0].part.number == 0);
-      const bool fits = list.count() < item.parts.size() || undoes_appends;
+      DRUMLIN_ASSIGN(const bool equal, has_equal_parts(*ours, item.parts, list.count(), sealed));
+      const bool fits = equal && (list.count() < item.parts.size() || undoes_appends);
       return fits ? std::optional(CommonParts{*next, list.count()}) : none;
     }
     return none;
   }
 
  private:
-  Result<size_t> count_equal_parts(const BodyId& body, bool sealed,
-                                   const std::vector<SourcePart>& theirs) const {
-    const auto ours = parts_of(view_, keys_, body, sealed);
-    if (ours.is(Code::kCorrupt)) return size_t{0};  // after a salvage
-    DRUMLIN_TRY(ours.status());
-    size_t count = 0;
-    for (; count < std::min(ours->size(), theirs.size()); ++count) {
-      const ObjectPart& own = (*ours)[count];
-      const ObjectPart& other = theirs[count].part;
+  // Equal bytes may still be split or encrypted differently.
+  Result<bool> has_equal_parts(const std::vector<ObjectPart>& ours,
+                               const std::vector<SourcePart>& theirs, size_t count,
+                               bool sealed) const {
+    for (size_t i = 0; i < count; ++i) {
+      const ObjectPart& own = ours.at(i);
+      const ObjectPart& other = theirs.at(i).part;
       // The only part has the number 0 until another is appended.
       if (std::max(own.number, 1U) != std::max(other.number, 1U) || own.size != other.size ||
           own.checksums != other.checksums || (sealed && own.nonce() != other.nonce())) {
-        break;
+        return false;
       }
       if (own.body == 0) continue;
       DRUMLIN_ASSIGN(const auto stored, describe_body(view_, keys_, own.body));
-      if (!stored || digest_of(*stored) != theirs[count].digest) break;
+      if (!stored || digest_of(*stored) != theirs[i].digest) return false;
     }
-    return count;
+    return true;
   }
 
   const kv::View& view_;
