@@ -362,8 +362,11 @@ void Node::Parts::start() {
   runtime.spawn("health", [this] {
     monitor->run(failed, [this] {
       recent_events->look();
-      if (listeners.shared_s3)
-        listeners.shared_s3->set_open(health::why_not_ready(monitor->conditions()).empty());
+      if (!listeners.shared_s3) return;
+      // All nodes of a fenced site are not ready, and its operator still needs to read there.
+      health::Conditions conditions = monitor->conditions();
+      std::erase_if(conditions, [](const auto& each) { return each.id == "site_fenced"; });
+      listeners.shared_s3->set_open(health::why_not_ready(conditions).empty());
     });
   });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });

@@ -1,6 +1,8 @@
 #include "site/greetings.h"
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "site/link.h"
 #include "site/roles.h"
@@ -81,13 +83,25 @@ void greet_partner(Context& c) {
 }
 
 void greet_former_sites(Context& c) {
+  size_t round = 0;
+  uint64_t epoch = 0;
   in_rounds(c, kGreetFormerSitesEvery, [&](const shard::SiteView& site) {
-    if (!takes_writes(site.record.role)) return;
+    const bool is_new = std::exchange(epoch, site.record.epoch) != site.record.epoch;
+    // After a promotion the former primary gets one round to answer. It may have detached this
+    // site, which then is a fork and has no say over others.
+    if (!takes_writes(site.record.role) ||
+        (is_new && site.record.step == shard::SiteStep::kFencing))
+      return;
+    ++round;
     for (const shard::FormerSite& former : site.formers.each) {
+      if (former.peer.empty()) continue;
       shard::SiteRecord record;
       record.pair = former.pair;
       record.key = former.key;
       record.peer = former.peer;
+      // An address that hangs uses up a round, so each begins with another.
+      const auto first = static_cast<std::ptrdiff_t>(round % record.peer.size());
+      std::ranges::rotate(record.peer, record.peer.begin() + first);
       Link link(c, record);
       greet(c, link, site, former.pair).ignore();
     }

@@ -8,12 +8,13 @@ namespace {
 constexpr Duration kAwayFor = 5s;
 constexpr Duration kPlacesFreshFor = 5s;  // a body that they lack is looked for again after that
 constexpr Duration kPlacesKeptFor = 1min;
+constexpr size_t kMaxKeptPlaces = 500'000;  // besides those of the last scan
 constexpr Duration kCatchUpPoll = 200ms;
 
 }  // namespace
 
 PartnerClient::PartnerClient(Context& c)
-    : c_(c), scanning_(c.runtime.scheduler(), c.runtime.clock()) {}
+    : c_(c), on_scan_end_(c.runtime.scheduler(), c.runtime.clock()) {}
 
 std::shared_ptr<Link> PartnerClient::link_to(const shard::SiteRecord& record) {
   if (link_ == nullptr || record.key != linked_.key || record.peer != linked_.peer) {
@@ -23,35 +24,62 @@ std::shared_ptr<Link> PartnerClient::link_to(const shard::SiteRecord& record) {
   return link_;
 }
 
-Status PartnerClient::scan(uint32_t shard) {
-  Places places{shard, {}, {}};
+Status PartnerClient::scan(uint32_t shard, Places& out) {
   shard::LocateBodies query;
   do {
+    if (c_.stopping.cancelled()) return {Code::kUnavailable, "the node is stopping"};
     DRUMLIN_ASSIGN(auto page, c_.ask<shard::LocatedBodies>(shard, query));
     for (shard::LocatedBodies::Each& each : page.each)
-      places.of_body.emplace(each.body, std::move(each.place));
+      out.of_body.emplace(each.body, std::move(each.place));
     query.after = std::move(page.last);
   } while (!query.after.empty());
-  places.scanned = c_.runtime.clock().now();
-  places_ = std::make_shared<const Places>(std::move(places));
-  c_.runtime.spawn("places of bodies", [this, scanned = places_->scanned] {
-    c_.runtime.sleep_for(kPlacesKeptFor, &c_.stopping).ignore();
-    if (places_ != nullptr && places_->scanned == scanned) places_.reset();
-  });
   return {};
 }
 
+void PartnerClient::scan_and_keep(uint32_t shard) {
+  Places places;
+  places.failure = scan(shard, places);
+  const Instant scanned = places.scanned = c_.runtime.clock().now();
+  size_t kept = 0;
+  for (const auto& [number, each] : places_)
+    kept += each.of_body.size();
+  if (kept > kMaxKeptPlaces) places_.clear();
+  places_[shard] = std::move(places);
+  scanning_ = false;
+  on_scan_end_.notify_all();
+  c_.runtime.sleep_for(kPlacesKeptFor, &c_.stopping).ignore();
+  const auto own = places_.find(shard);
+  if (own != places_.end() && own->second.scanned == scanned) places_.erase(own);
+}
+
+// The scan has its own fiber, because it may take longer than any one caller can wait.
 Result<shard::BodyPlace> PartnerClient::locate(const shard::BodyId& body, Instant deadline) {
-  if (!scanning_.lock(deadline).ok())
-    return Status(Code::kUnavailable, "another body is being looked for");
-  const Mutex::Guard guard(scanning_, Mutex::Adopt());
-  const bool will_do = places_ != nullptr && places_->shard == body.shard &&
-                       (places_->of_body.contains(body) ||
-                        c_.runtime.clock().now() - places_->scanned < kPlacesFreshFor);
-  if (!will_do) DRUMLIN_TRY(scan(body.shard));
-  const auto found = places_->of_body.find(body);
-  if (found == places_->of_body.end()) return Status(Code::kNotFound, "no version has this body");
-  return found->second;
+  for (;;) {
+    if (const auto known = places_.find(body.shard); known != places_.end()) {
+      const Places& places = known->second;
+      if (const auto found = places.of_body.find(body); found != places.of_body.end())
+        return found->second;
+      if (c_.runtime.clock().now() - places.scanned < kPlacesFreshFor) {
+        DRUMLIN_TRY(places.failure);
+        return Status(Code::kNotFound, "no version has this body");
+      }
+    }
+    if (c_.stopping.cancelled()) return Status(Code::kUnavailable, "the node is stopping");
+    if (!std::exchange(scanning_, true))
+      c_.runtime.spawn("places of bodies", [this, shard = body.shard] { scan_and_keep(shard); });
+    if (on_scan_end_.wait(deadline) != Wake::kNotified)
+      return Status(Code::kUnavailable, "the version of this body is still being looked for");
+  }
+}
+
+Result<std::string> PartnerClient::read_place(Link& link, const ReadPlace& request) {
+  auto bytes = link.ask(request, kShortRequestTime);
+  unanswered_.reset();
+  if (bytes.is(Code::kUnavailable)) {
+    away_until_ = after(c_.runtime.clock(), kAwayFor);
+    unanswered_ = request;
+  }
+  return bytes;
 }
 
 Result<Blob> PartnerClient::read_body(const bodies::BodyKey& body, Instant deadline) {
@@ -65,13 +93,16 @@ Result<Blob> PartnerClient::read_body(const bodies::BodyKey& body, Instant deadl
   const shard::BodyId id{body.shard, body.index,
                          is_large ? shard::BodyKind::kLarge : shard::BodyKind::kInline,
                          is_large ? 0 : body.n};
+  // A scan is of no use while the other site is away.
+  if (const auto again = unanswered_; again && !places_.contains(body.shard)) {
+    const auto answer = read_place(*link, *again);
+    if (answer.is(Code::kUnavailable)) return answer.status();
+  }
   DRUMLIN_ASSIGN(shard::BodyPlace place, locate(id, deadline));
-  auto bytes =
-      link->ask(ReadPlace{body.shard, std::move(place), is_large ? body.n : 0}, kShortRequestTime);
-  if (bytes.is(Code::kUnavailable)) away_until_ = after(c_.runtime.clock(), kAwayFor);
-  DRUMLIN_TRY(bytes.status());
+  DRUMLIN_ASSIGN(std::string bytes,
+                 read_place(*link, {body.shard, std::move(place), is_large ? body.n : 0}));
   c_.runtime.probe("site.body_of_other_site");
-  return Blob(std::move(*bytes));
+  return Blob(std::move(bytes));
 }
 
 Result<std::optional<router::TierCensus>> PartnerClient::standby_in_tier(const std::string& tier) {

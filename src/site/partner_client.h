@@ -23,22 +23,26 @@ class PartnerClient final : public router::OtherSite {
 
  private:
   // Rows lead only from versions to bodies, so the way back takes a scan of the shard. A lost drive
-  // needs it for each of its bodies, so the last one is kept for a while.
+  // needs it for each of its bodies, so the results are kept for a while.
   struct Places {
-    uint32_t shard = 0;
     Instant scanned{};
+    Status failure;
     std::map<shard::BodyId, shard::BodyPlace> of_body;
   };
   Result<shard::BodyPlace> locate(const shard::BodyId& body, Instant deadline);
-  Status scan(uint32_t shard);
+  Status scan(uint32_t shard, Places& out);
+  void scan_and_keep(uint32_t shard);
+  Result<std::string> read_place(Link& link, const ReadPlace& request);
   std::shared_ptr<Link> link_to(const shard::SiteRecord& record);
 
   Context& c_;
   std::shared_ptr<Link> link_;
   shard::SiteRecord linked_;
   Instant away_until_{};  // a large body must not wait for a timeout at each of its chunks
-  Mutex scanning_;
-  std::shared_ptr<const Places> places_;
+  std::optional<ReadPlace> unanswered_;  // the last request, if it has failed so
+  bool scanning_ = false;
+  WaitQueue on_scan_end_;
+  std::map<uint32_t, Places> places_;  // by shard
 };
 
 }  // namespace drumlin::site

@@ -136,7 +136,8 @@ ChangeSite leave_history(const SiteView& site, const std::string& pair, uint64_t
 // The successor's pair becomes the present one, so that `follow` can name that site.
 ChangeSite yield_to(const SiteView& site, const std::string& pair, const Standing& other) {
   const bool is_kept = other.relation == Relation::kSuperseded && !other.kept.shards.empty();
-  ChangeSite change = fence(site, other.epoch, is_kept ? other.kept : cut_with_time(site));
+  const uint64_t epoch = std::max(other.epoch, site.record.epoch);
+  ChangeSite change = fence(site, epoch, is_kept ? other.kept : cut_with_time(site));
   const FormerSite* const successor = find_former(site, pair);
   if (successor == nullptr) return change;
   change.record->pair = successor->pair;
@@ -156,6 +157,13 @@ OptionalChange note_fence(const SiteView& site, const std::string& pair, bool fe
   if (std::exchange(known, fenced) == fenced) return std::nullopt;
   if (fenced) ++change.record->takeovers;
   return change;
+}
+
+// Whether the pair was formed again after the parting that `parted` tells of. That site has started
+// from an older directory, or has inherited its knowledge from a primary that has detached it since.
+bool is_outdated(const Standing& parted, const Standing& other) {
+  return parted.relation != Relation::kPartner && other.relation == Relation::kPartner &&
+         other.role == SiteRole::kPrimary && other.epoch >= parted.parted_at;
 }
 
 }  // namespace
@@ -252,6 +260,8 @@ ChangeSite become_standby(const SiteView& site, SiteRecord record, const Enrol& 
       inherit(asked.has_data ? site.formers : FormerSites(), primary.formers, change.record->pair);
   if (!refills) return change;
   ++change.record->fill;
+  // After a switch it must finish what the primary has begun at the destinations.
+  if (asked.has_data) ++change.record->takeovers;
   change.record->verify = 0;
   change.moment = shard::SiteMoment{.serial = site.moment.serial + 2};
   change.cut.emplace();
@@ -533,9 +543,11 @@ OptionalChange react(const SiteView& site, const std::string& pair, const std::s
   if (record.role == SiteRole::kStandby) return follow_primary(site, pair, other);
   // A frozen site decides at the first greeting after its step.
   if (!takes_writes(record.role) || other.owner != record.owner) return std::nullopt;
+  const Standing own = standing_of(site, pair, cluster);
+  if (is_outdated(other, own)) return std::nullopt;
+  if (is_outdated(own, other)) return yield_to(site, pair, other);
   if (other.relation == Relation::kDetached && record.epoch >= other.parted_at)
     return leave_history(site, pair, new_owner);
-  const Standing own = standing_of(site, pair, cluster);
   // It leaves when it reads this site's standing.
   if (own.relation == Relation::kDetached && other.epoch >= own.parted_at) return std::nullopt;
   // Two promotions from one epoch give equal ones. Either site will do, if both agree.

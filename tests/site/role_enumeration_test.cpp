@@ -33,6 +33,25 @@ bool settle(ThreeClusters& world) {
   return false;
 }
 
+// Whether the promotion of a detached standby, as in a drill, changes another cluster. If its own
+// primary answers late, only a site that is paired can prove that the standby's claims are outdated.
+bool drill_disturbs(const ThreeClusters& before, size_t standby, bool primary_is_late) {
+  ThreeClusters world = before;
+  world.command(standby, begin_promotion);
+  world.drive(standby, Answer::kArrives);
+  std::vector<std::string> pairs = world.pairs_of(standby);
+  if (primary_is_late) std::ranges::reverse(pairs);
+  for (const std::string& pair : pairs)
+    world.greet(standby, pair, Answer::kArrives);
+  settle(world);
+  const auto differs = [&](size_t other) {
+    const shard::SiteRecord& was = before.record(other);
+    if (primary_is_late && was.role != shard::SiteRole::kPrimary) return false;
+    return world.record(other).role != was.role || world.record(other).owner != was.owner;
+  };
+  return differs((standby + 1) % kCount) || differs((standby + 2) % kCount);
+}
+
 // Returns what is wrong with a state; empty: nothing.
 std::string judge(ThreeClusters world) {
   const auto any_two_writers = [&](const std::function<bool(size_t, size_t)>& conflict) {
@@ -55,6 +74,11 @@ std::string judge(ThreeClusters world) {
     return !world.went_back() || world.can_greet(one, other) || world.can_greet(other, one);
   };
   if (any_two_writers(can_talk)) return "two owners of the remotes keep taking writes";
+  for (size_t each = 0; each < kCount && !world.went_back(); ++each) {
+    if (world.was_detached(each) &&
+        (drill_disturbs(world, each, false) || drill_disturbs(world, each, true)))
+      return "the promotion of the detached " + ThreeClusters::name(each) + " changes another site";
+  }
   const bool has_writer = world.takes_writes(0) || world.takes_writes(1) || world.takes_writes(2);
   return has_writer || world.went_back() ? "" : "no cluster takes writes";
 }

@@ -45,6 +45,14 @@ bool ThreeClusters::can_greet(size_t cluster, size_t other) const {
   });
 }
 
+bool ThreeClusters::was_detached(size_t cluster) const {
+  const shard::SiteRecord& own = record(cluster);
+  if (own.role != SiteRole::kStandby) return false;
+  const SiteView& primary = site(cluster_at(own.peer));
+  const shard::FormerSite* const former = find_former(primary, own.pair);
+  return former != nullptr && !former->superseded && primary.record.role != SiteRole::kFenced;
+}
+
 void ThreeClusters::store(size_t cluster, std::optional<ChangeSite> change) {
   if (change) apply_change(clusters_.at(cluster).site, std::move(*change));
 }
