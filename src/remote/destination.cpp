@@ -64,8 +64,21 @@ uint64_t part_bytes_of(const store::GotObject& got) {
   return came_in_parts && !got.parts.empty() ? got.parts.front().size : 0;
 }
 
-transfer::Body body_of(Work& work, const store::GotObject& got) {
-  return [&work, &got, part = size_t{0}, offset = uint64_t{0}]() mutable -> Result<std::string> {
+bool is_appended_to(const store::GotObject& got, const Destination::EarlierCopy& earlier) {
+  uint64_t before = 0;
+  for (const shard::ObjectPart& part : got.parts) {
+    if (part.onto == earlier.content && before == earlier.there.size) return part.size > 0;
+    before += part.size;
+  }
+  return false;
+}
+
+// `start` is 0, or where a part begins.
+transfer::Body body_of(Work& work, const store::GotObject& got, uint64_t start) {
+  size_t first = 0;
+  for (uint64_t before = 0; before < start; ++first)
+    before += got.parts.at(first).size;
+  return [&work, &got, part = first, offset = uint64_t{0}]() mutable -> Result<std::string> {
     DRUMLIN_TRY(work.check_lease());
     Blob bytes;
     if (got.parts.empty() && offset == 0) bytes = got.body;
@@ -89,8 +102,11 @@ Result<transfer::Response> Destination::change(transfer::Request request) {
   return server_.client().send(request);
 }
 
-Status Destination::upload(const Version& version, const store::GotObject& got, std::string& id) {
+Result<Destination::Copy> Destination::upload(const Version& version, const store::GotObject& got,
+                                              std::optional<transfer::Beginning> beginning) {
+  const uint64_t from = beginning ? beginning->size : 0;
   transfer::Upload what{work_.to->record.bucket, version.key, {}};
+  what.beginning = std::move(beginning);
   what.info.size = got.object.size;
   what.info.part_bytes = part_bytes_of(got);
   what.info.attributes = attributes_for(version, work_.c.now());
@@ -99,19 +115,25 @@ Status Destination::upload(const Version& version, const store::GotObject& got, 
     if (!is_of_parts) what.checksum = {name, value};
   }
   what.send_commit = [this](const transfer::Request& request) { return change(request); };
+  Copy out;
   const auto send = [&]() -> Status {
-    DRUMLIN_ASSIGN(const auto copy, transfer::upload(server_.client(), what, body_of(work_, got)));
-    id = copy.version == transfer::kNullVersion ? "" : copy.version;
+    DRUMLIN_ASSIGN(const auto copy,
+                   transfer::upload(server_.client(), what, body_of(work_, got, from)));
+    out = {copy.version == transfer::kNullVersion ? "" : copy.version, copy.etag,
+           got.object.size - from};
     return {};
   };
-  return got.parts.empty() ? send() : server_.with_memory(transfer::bytes_in_memory(what), send);
+  DRUMLIN_TRY(got.parts.empty() ? send()
+                                : server_.with_memory(transfer::bytes_in_memory(what), send));
+  return out;
 }
 
-Result<std::optional<std::string>> Destination::put(const Version& version) {
+Result<std::optional<Destination::Copy>> Destination::put(
+    const Version& version, const std::optional<EarlierCopy>& earlier) {
   const shard::ObjectRecord& object = version.record.object;
-  std::optional<std::string> out;
+  std::optional<Copy> out;
   if (version.record.marker) {
-    DRUMLIN_ASSIGN(out, hide(version.key));
+    DRUMLIN_ASSIGN(out.emplace().id, hide(version.key));
     return out;
   }
   const bool is_inline = object.body.kind == shard::BodyKind::kInline;
@@ -121,11 +143,27 @@ Result<std::optional<std::string>> Destination::put(const Version& version) {
                        work_.bucket->name, version.key, true, {}, object.size, object.id}));
     if (!got.found || got.object.body != object.body) return {};
     if (got.locked) return {Code::kUnsupported, "only its owner has its key (SSE-C)"};
-    return upload(version, got, out.emplace());
+    if (earlier && is_appended_to(got, *earlier) && still_has(version.key, earlier->there)) {
+      Result<Copy> continued = upload(version, got, earlier->there);
+      if (continued.ok()) {
+        out = std::move(*continued);
+        return {};
+      }
+      // That copy may be gone, or the server may not copy parts.
+      if (transfer::is_outage(continued.status())) return continued.status();
+    }
+    DRUMLIN_ASSIGN(out, upload(version, got, std::nullopt));
+    return {};
   };
   // An inline body comes with the record, and is copied once.
   DRUMLIN_TRY(is_inline ? server_.with_memory(2 * object.size, read_and_send) : read_and_send());
   return out;
+}
+
+// The request that copies has the same condition, but not every server obeys it.
+bool Destination::still_has(const std::string& key, const transfer::Beginning& copy) {
+  const auto found = find(key, copy.version);
+  return found.ok() && found->value_or(Current()).etag == copy.etag;
 }
 
 Status Destination::put_setting(const Version& version, const std::string& id,
@@ -184,6 +222,7 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
 }
 
 Status Destination::remove(const std::string& key, const std::vector<std::string>& ids) {
+  DRUMLIN_CHECK(!key.empty(), "the request would delete the bucket");
   for (const std::string& id : ids) {
     if (id.empty()) continue;
     transfer::Request request = server_.request("DELETE", key, id);
@@ -207,6 +246,7 @@ Status Destination::uncover(const std::string& key, const std::string& etag) {
 }
 
 Result<std::string> Destination::hide(const std::string& key) {
+  DRUMLIN_CHECK(!key.empty(), "the request would delete the bucket");
   transfer::Request request = server_.request("DELETE", key);
   request.headers.set(shard::kReplicaHeader, "true");
   server_.client().add_request_id(request.headers);

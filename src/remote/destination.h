@@ -27,11 +27,23 @@ class Destination {
     std::string etag;
     bool is_original = false;  // it is known to be no copy, and the destination replicates it
   };
+  struct Copy {
+    std::string id;
+    std::string etag = {};
+    uint64_t sent_bytes = 0;
+  };
+  // The copy of an earlier version of the key.
+  struct EarlierCopy {
+    uint64_t content = 0;  // shard::content_of() that version
+    transfer::Beginning there;
+  };
 
   explicit Destination(Work& work) : work_(work), server_(*work.to->server) {}
 
-  // Copies an object or a delete marker. Nothing: the version is gone here.
-  Result<std::optional<std::string>> put(const Version& version);
+  // Copies an object or a delete marker. Nothing: the version is gone here. If it came from
+  // `earlier` by appends, and the server can copy parts, only the appended bytes are sent.
+  Result<std::optional<Copy>> put(const Version& version,
+                                  const std::optional<EarlierCopy>& earlier);
   // Gives a copy the tags and the lock of the version. False: there is no such copy.
   // Unless the lock has changed here, a stronger one is the destination's own, and stays.
   Result<bool> update(const Version& version, const std::string& id, bool lock_changed);
@@ -49,7 +61,9 @@ class Destination {
   Result<transfer::Response> change(transfer::Request request);
   Status put_setting(const Version& version, const std::string& id, const std::string& name,
                      const std::string& document, bool bypasses = false);
-  Status upload(const Version& version, const store::GotObject& got, std::string& id);
+  Result<Copy> upload(const Version& version, const store::GotObject& got,
+                      std::optional<transfer::Beginning> beginning);
+  bool still_has(const std::string& key, const transfer::Beginning& copy);
   Result<bool> has_marker(const std::string& key, const std::string& id);
 
   Work& work_;

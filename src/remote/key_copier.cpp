@@ -7,6 +7,7 @@
 
 #include "base/search.h"
 #include "shard/placement.h"
+#include "shard/site/items.h"
 
 namespace drumlin::remote {
 namespace {
@@ -111,23 +112,45 @@ Result<bool> KeyCopier::note(const Destination::Version& version, const CopyRece
   return reply.detail == shard::Detail::kCut;
 }
 
+Result<std::optional<Destination::EarlierCopy>> KeyCopier::earlier_copy(
+    const Destination::Version& version) const {
+  const shard::ObjectRecord& object = version.record.object;
+  std::optional<Destination::EarlierCopy> out;
+  // A server that copies too slowly fails like one that is down, so a later attempt sends all.
+  if (object.body.kind != shard::BodyKind::kParts || object.size <= transfer::kMinPartBytes ||
+      work_.delivery.failures > 0) {
+    return out;
+  }
+  DRUMLIN_ASSIGN(const shard::KeyVersions page, read(version.key, shard::rank_of(object), true));
+  for (const shard::VersionRecord& each : page.versions) {
+    if (shard::rank_of(each.object) >= shard::rank_of(object)) break;
+    const CopyReceipt receipt = receipt_of(each.object, work_.to->record);
+    if (receipt.ids.empty() || receipt.etag.empty()) continue;
+    out = Destination::EarlierCopy{shard::content_of(each.object),
+                                   {receipt.ids.back(), receipt.etag, each.object.size}};
+  }
+  return out;
+}
+
 Result<bool> KeyCopier::copy(const Destination::Version& version, CopyReceipt receipt) {
-  std::optional<std::string> id;
+  DRUMLIN_ASSIGN(const auto earlier, earlier_copy(version));
+  std::optional<Destination::Copy> made;
   DRUMLIN_ASSIGN(const bool done, insist(version.key, [&]() -> Status {
-                   DRUMLIN_ASSIGN(id, destination_.put(version));
+                   DRUMLIN_ASSIGN(made, destination_.put(version, earlier));
                    return {};
                  }));
-  if (done && !id) return false;
+  if (done && !made) return false;
   receipt.failed = !done;
   receipt.buried = !done && !receipt.ids.empty();
-  if (done) {
-    std::erase(receipt.ids, *id);
-    receipt.ids.push_back(*id);
+  if (done && made) {
+    std::erase(receipt.ids, made->id);
+    receipt.ids.push_back(made->id);
+    if (version.record.object.size >= transfer::kMinPartBytes) receipt.etag = made->etag;
     if (receipt.ids.size() > kMaxCopiesOfVersion) receipt.ids.erase(receipt.ids.begin());
     if (receipt.ids.size() == 1) shard::note_tags_and_lock(receipt, version.record.object);
     ++scan_.copied;
     scan_.copied_bytes += version.record.object.size;
-    work_.c.count_sent(remote_, 1, version.record.object.size);
+    work_.c.count_sent(remote_, 1, made->sent_bytes);
     work_.c.runtime.probe("replication.copied");
   }
   DRUMLIN_ASSIGN(const bool buried, note(version, receipt, done));

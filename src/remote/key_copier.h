@@ -50,6 +50,9 @@ class KeyCopier {
   // Returns whether later versions must be copied again.
   Result<bool> visit(const Task& task, const shard::VersionRecord& version, bool is_covered_over,
                      bool is_latest);
+  // The newest copy of an earlier version, if this one may have come from it by appends.
+  Result<std::optional<Destination::EarlierCopy>> earlier_copy(
+      const Destination::Version& version) const;
   Result<bool> copy(const Destination::Version& version, shard::CopyReceipt receipt);
   // Gives all copies but the newest the tags and the lock of the version. Returns as insist().
   Result<bool> update_earlier(const Destination::Version& version,

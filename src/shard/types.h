@@ -11,6 +11,7 @@
 
 #include "base/strong_id.h"
 #include "base/time.h"
+#include "shard/features.h"
 
 namespace drumlin::shard {
 
@@ -142,8 +143,14 @@ struct CopyReceipt {
   bool buried = false;  // an older version was copied after it
   bool failed = false;
   bool skipped = false;  // a delete marker of a lifecycle rule, or of the destination
+  // Of the newest copy, if that is large enough to be the beginning of a later one. The id alone
+  // proves nothing, because a destination that is set up again may use it for other bytes.
+  std::string etag = {};
   bool operator==(const CopyReceipt&) const = default;
-  void fields(auto& a) { a(remote, target, ids, tags, lock, buried, failed, skipped); }
+  void fields(auto& a) {
+    a(remote, target, ids, tags, lock, buried, failed, skipped);
+    a.added(1, etag, kSharedParts);
+  }
 };
 
 // Where the bytes of a version belong (tiers/types.h).

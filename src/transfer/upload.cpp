@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "base/text/uri.h"
 #include "transfer/listing.h"
 #include "transfer/text.h"
 #include "transfer/workers.h"
@@ -13,7 +14,6 @@
 namespace drumlin::transfer {
 namespace {
 
-constexpr uint64_t kMinPart = 5 << 20;
 constexpr uint64_t kDefaultPart = 16 << 20;
 constexpr uint64_t kMaxPart = 64 << 20;
 constexpr uint64_t kMaxParts = 10'000;
@@ -59,11 +59,13 @@ class PartReader {
 // 0: one request.
 uint64_t part_size(const Upload& what) {
   const ObjectInfo& info = what.info;
+  // The copied parts take at most half of the numbers.
+  if (what.beginning) return std::max(kDefaultPart, info.size / (kMaxParts / 2) + 1);
   if (what.exact_part_bytes != 0)
     return info.size > what.exact_part_bytes ? what.exact_part_bytes : 0;
   const uint64_t min = info.size / kMaxParts + 1;
   const uint64_t wanted = info.part_bytes;
-  if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPart, min))) {
+  if (wanted <= kMaxPart && (wanted == info.size || wanted >= std::max(kMinPartBytes, min))) {
     return wanted;
   }
   return info.size <= kMaxPart ? 0 : std::max(kDefaultPart, min);
@@ -132,6 +134,39 @@ Result<Uploaded> commit(Client& client, const Upload& what, Request& request,
   return out;
 }
 
+uint64_t bytes_to_send(const Upload& what) {
+  return what.info.size - (what.beginning ? what.beginning->size : 0);
+}
+
+std::string listed_part(size_t number, std::string_view etag) {
+  return xml_element("Part",
+                     xml_text("PartNumber", std::to_string(number)) + xml_text("ETag", etag));
+}
+
+// Adds the first parts to `list`, and returns their number. They have nearly equal sizes, so that
+// the last one is not too small.
+Result<size_t> copy_beginning(Client& client, const Upload& what, const std::string& query,
+                              std::string& list) {
+  const Beginning& from = *what.beginning;
+  std::string source = percent_encode("/" + what.bucket + "/" + what.key);
+  if (!from.version.empty()) source += "?versionId=" + percent_encode(from.version, false);
+  const uint64_t count = std::min((from.size + kMaxPart - 1) / kMaxPart, kMaxParts / 2);
+  for (uint64_t i = 0; i < count; ++i) {
+    Request request{"PUT", what.bucket, what.key, fmt::format("{}&partNumber={}", query, i + 1)};
+    request.headers.set("x-amz-copy-source", source);
+    request.headers.set("x-amz-copy-source-if-match", '"' + from.etag + '"');
+    if (count > 1) {
+      request.headers.set(
+          "x-amz-copy-source-range",
+          fmt::format("bytes={}-{}", from.size * i / count, from.size * (i + 1) / count - 1));
+    }
+    DRUMLIN_ASSIGN(const Response response, client.send(request));
+    DRUMLIN_ASSIGN(const XmlElement result, parse_xml(response.body, "CopyPartResult"));
+    list += listed_part(i + 1, result.get("ETag"));
+  }
+  return count;
+}
+
 Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& parts,
                             const std::string& upload_id) {
   if (what.on_multipart) DRUMLIN_TRY(what.on_multipart(upload_id));
@@ -140,6 +175,9 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
   std::string list;
   std::string digests;
   size_t count = 0;
+  if (what.beginning) {
+    DRUMLIN_ASSIGN(count, copy_beginning(client, what, query, list));
+  }
   while (!parts.done()) {
     DRUMLIN_ASSIGN(const std::string part, parts.next(part_size(what)));
     const std::string digest = md5_of(client, part);
@@ -147,8 +185,7 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
     Request request{"PUT", what.bucket, what.key, query + "&partNumber=" + number, {}, part};
     request.headers.set("Content-MD5", base64_encode(digest));
     DRUMLIN_ASSIGN(const Response response, client.send(request));
-    list += xml_element("Part", xml_text("PartNumber", number) +
-                                    xml_text("ETag", response.head.headers.get("ETag")));
+    list += listed_part(count, response.head.headers.get("ETag"));
     digests += digest;
   }
   const std::string document = xml_element("CompleteMultipartUpload", list);
@@ -159,6 +196,7 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
 }  // namespace
 
 uint64_t bytes_in_memory(const Upload& what) {
+  if (what.beginning) return std::min(bytes_to_send(what), part_size(what));
   return part_size(what) == 0 ? what.info.size : part_size(what);
 }
 
@@ -170,7 +208,9 @@ Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
                   "with its metadata snowball-auto-extract it would be unpacked instead of stored: "
                   "remove that metadata at the source");
   }
-  PartReader parts(body, what.info.size);
+  DRUMLIN_CHECK(!what.beginning || (what.beginning->size >= kMinPartBytes &&
+                                    what.beginning->size < what.info.size && !what.before_commit));
+  PartReader parts(body, bytes_to_send(what));
   Request request{"PUT", what.bucket, what.key};
   add_attributes(client, what, request);
   if (part_size(what) == 0) {

@@ -12,6 +12,16 @@
 
 namespace drumlin::transfer {
 
+// The least size of a part that is not the last one.
+inline constexpr uint64_t kMinPartBytes = 5U << 20U;
+
+// A version of the same key at the server, whose bytes are the first ones of an upload.
+struct Beginning {
+  std::string version;  // empty: the current one
+  std::string etag;
+  uint64_t size = 0;  // at least kMinPartBytes, and less than that of the upload
+};
+
 struct Upload {
   std::string bucket;
   std::string key;
@@ -32,6 +42,8 @@ struct Upload {
   // Of the whole object, such as {"sha256", BASE64}. It is sent if one request has all bytes, and
   // left out if the server refuses it.
   std::optional<std::pair<std::string, std::string>> checksum = {};
+  // The server copies these bytes itself, and the body has only the rest. Not with `before_commit`.
+  std::optional<Beginning> beginning = {};
 };
 
 // How much of the object upload() holds at a time.

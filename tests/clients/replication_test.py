@@ -48,6 +48,30 @@ class WithReplication(WithRemotes):
     def status(self, key: str, **more: object) -> str | None:
         return self.s3.head_object(Bucket="source", Key=key, **more).get("ReplicationStatus")
 
+    def sent_bytes(self) -> float:
+        lines = call_api(self.world, "GET", "/metrics")[1].decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith("drumlin_remote_sent_bytes_total"))
+
+    def check_that_appends_travel_alone(self, theirs: Client, size: int) -> None:
+        key, body = "log +?\u00e4", os.urandom(size)
+        self.put(key, body)
+
+        def append(times: int) -> None:
+            nonlocal body
+            for _ in range(times):
+                added = os.urandom(1000)
+                self.put(key, added, WriteOffsetBytes=len(body))
+                body += added
+            wait_for("it is copied", lambda: self.status(key) == "COMPLETED")
+            self.assertTrue(read(theirs, "copies", key) == body)
+
+        append(3)
+        self.assertEqual(self.sent_bytes(), len(body))
+        theirs.delete_object(Bucket="copies", Key=key,
+                             VersionId=theirs.head_object(Bucket="copies", Key=key)["VersionId"])
+        append(1)
+        self.assertEqual(self.sent_bytes(), 2 * len(body) - 1000)
+
 
 class ToDrumlin(WithReplication):
     def pair(self, settings: dict[str, str] | None = None, **bucket: object) -> None:
@@ -104,6 +128,11 @@ class ToDrumlin(WithReplication):
         self.s3.delete_bucket_replication(Bucket="source")
         self.assertIsNone(self.status("docs/old"))
         self.drumlin("admin", "remote", "remove", "far")
+
+    def test_only_the_appended_bytes_are_sent(self) -> None:
+        self.pair()
+        self.replicate(rule("far"))
+        self.check_that_appends_travel_alone(self.theirs, 65 * MIB + 1)
 
     def test_tags_and_locks_follow_without_a_new_version(self) -> None:
         self.pair(ObjectLockEnabledForBucket=True)
@@ -480,6 +509,13 @@ class ToMinio(WithReplication):
         self.assertIsNone(self.status("old"))
         mc.json("replicate", "rm", "d/source", "--all", "--force")
         self.refused("ReplicationConfigurationNotFoundError", self.s3.get_bucket_replication, Bucket="source")
+
+    def test_only_the_appended_bytes_are_sent(self) -> None:
+        self.start()
+        versioned_bucket(self.s3, "source")
+        far = f"http://{ROOT_USER}:{ROOT_PASSWORD}@127.0.0.1:{self.minio.port}/copies"
+        self.mc().json("replicate", "add", "d/source", "--remote-bucket", far)
+        self.check_that_appends_travel_alone(self.theirs, 5 * MIB)
 
     def test_a_destination_without_versions_shows_the_current_one(self) -> None:
         self.start()

@@ -87,9 +87,11 @@ Status note_removal(Context& c, const ObjectName& name, const KeptVersion& versi
 }
 
 Result<Reply> apply(Context& c, const NoteCopy& note) {
+  CopyReceipt receipt = note.receipt;
+  if (c.state.level < kSharedParts) receipt.etag.clear();  // an earlier release would drop it
   DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, note.incarnation, note.key, note.id));
   if (found && rank_of(found->version.object) == note.rank) {
-    replace_receipt(found->version.object, note.receipt);
+    replace_receipt(found->version.object, receipt);
     rewrite_version(c, ObjectName::of(note), *found);
   } else {
     const std::string row =
@@ -97,7 +99,7 @@ Result<Reply> apply(Context& c, const NoteCopy& note) {
     DRUMLIN_ASSIGN(auto removal, c.read<Removal>(row, "removal"));
     if (!removal) return reply_of(Code::kNotFound, Detail::kNone, c.index());
     probe(c.probes, "replication.deleted_during_copy");
-    replace_receipt(removal->object, note.receipt);
+    replace_receipt(removal->object, receipt);
     c.write(row, *removal);
   }
   DRUMLIN_ASSIGN(const bool buried, note.on_top ? bury_later_copies(c, note) : Result<bool>(false));
