@@ -61,6 +61,7 @@ struct FakeNode {
   }
   Result<std::string> answer(const GetCopies& /*request*/) const { return task + "\n"; }
   static Result<std::string> answer(const GetMigrations& /*request*/) { return std::string("{}"); }
+  static Result<std::string> answer(const ListUnusedObjects& /*request*/) { return std::string(); }
   static Result<std::string> answer(const GetCluster& request) {
     return std::string(request.as_if_balancing ? "plan" : "cluster");
   }
