@@ -269,6 +269,9 @@ void Raft::drop_handed_out(LogIndex last) {
 void Raft::reset_log(LogIndex index, Term term, const std::optional<Membership>& members) {
   drop_handed_out(log_.last_index());
   log_.reset(index, term, members);
+  // An acknowledgement that still waits for the hard state speaks of the former log.
+  std::erase_if(gated_,
+                [](const Message& m) { return m.type == MessageType::kAppendReply && !m.reject; });
   led_term_ = Term();
   // A campaign of ours was among members that we no longer have.
   if (role_ != Role::kFollower) become_follower(term_, NodeId());

@@ -253,6 +253,24 @@ TEST(RaftDeath, WhatCannotBeIsACheck) {
   EXPECT_DEATH(raft.step(m), "CHECK failed");
 }
 
+TEST(Raft, AReplicaThatLeavesDropsItsWaitingAcknowledgement) {
+  const auto acknowledges = [](bool leaves) {
+    Log log(0);
+    log.append(noop(1, 1));
+    Raft raft(config_of(1, {1, 2, 3}), HardState{Term(1), NodeId()}, std::move(log), LogIndex());
+    Message append = message(MessageType::kAppend, 2, 2);
+    append.index = LogIndex(1);
+    append.log_term = Term(1);
+    raft.step(append);
+    const Membership others{{NodeId(2), NodeId(3)}, {}, {}};
+    EXPECT_TRUE(!leaves || raft.leave({Term(2), LogIndex(3), others}));
+    raft.hard_state_persisted({Term(2), NodeId()});
+    return !raft.take_output().messages.empty();
+  };
+  EXPECT_TRUE(acknowledges(false));
+  EXPECT_FALSE(acknowledges(true));
+}
+
 TEST(Raft, ALateProofOfRemovalSparesLaterEntries) {
   Log log(0);
   log.append(noop(1, 1));
