@@ -209,7 +209,7 @@ class Writers(WithForks):
         self.follow(self.second)
         first = content(1, 5 * MIB)
         # Adding the polynomial of CRC-32C at any place leaves that checksum as it is.
-        second = bytes(a ^ b for a, b in zip(first, bytes.fromhex("f176ec0501"))) + first[5:]
+        second = bytes(a ^ b for a, b in zip(first, bytes.fromhex("f176ec0501"), strict=False)) + first[5:]
         for parts in ([first], [second, b"more"]):
             upload = {"Bucket": "logs", "Key": "key"}
             upload["UploadId"] = s3.create_multipart_upload(**upload)["UploadId"]
