@@ -160,7 +160,7 @@ OptionalChange note_fence(const SiteView& site, const std::string& pair, bool fe
 }
 
 // Whether the pair was formed again after the parting that `parted` tells of. That site has started
-// from an older directory, or has inherited its knowledge from a primary that has detached it since.
+// from an older directory, or has its knowledge from a primary that has detached it since.
 bool is_outdated(const Standing& parted, const Standing& other) {
   return parted.relation != Relation::kPartner && other.relation == Relation::kPartner &&
          other.role == SiteRole::kPrimary && other.epoch >= parted.parted_at;

@@ -34,7 +34,7 @@ bool settle(ThreeClusters& world) {
 }
 
 // Whether the promotion of a detached standby, as in a drill, changes another cluster. If its own
-// primary answers late, only a site that is paired can prove that the standby's claims are outdated.
+// primary answers late, only a site that is paired can prove the standby's claims outdated.
 bool drill_disturbs(const ThreeClusters& before, size_t standby, bool primary_is_late) {
   ThreeClusters world = before;
   world.command(standby, begin_promotion);
