@@ -101,7 +101,7 @@ void greet_former_sites(Context& c) {
       record.peer = former.peer;
       // An address that hangs uses up a round, so each begins with another.
       const auto first = static_cast<std::ptrdiff_t>(round % record.peer.size());
-      std::ranges::rotate(record.peer, record.peer.begin() + first);
+      std::rotate(record.peer.begin(), record.peer.begin() + first, record.peer.end());
       Link link(c, record);
       greet(c, link, site, former.pair).ignore();
     }
