@@ -105,7 +105,7 @@ struct Services {
   bool protects_files = false;
   RateLimiter coding_rate{};
   // Reads an inline body or a chunk from the other site; may be empty. Yields. kUnavailable: that
-  // site may have it, but does not answer. Any other failure: it has none, or there is no such site.
+  // site may have it, but does not answer. Any other failure: no other site has it.
   std::function<Result<Blob>(const bodies::BodyKey&, Instant deadline)> from_other_site{};
 };
 

@@ -14,12 +14,8 @@ constexpr Duration kGreetingPoll = 250ms;
 constexpr Duration kGreetPartnerEvery = 3s;
 constexpr Duration kGreetFormerSitesEvery = 15s;
 
-bool is_partner_of(const shard::SiteView& site, const std::string& pair) {
-  return site.record.pair == pair && !site.record.key.empty();
-}
-
 bool knows_pair(const shard::SiteView& site, const std::string& pair) {
-  return is_partner_of(site, pair) || find_former(site, pair) != nullptr;
+  return is_partner(site.record, pair) || find_former(site, pair) != nullptr;
 }
 
 // The answer may be older than this site's record, so the decision reads that again.
@@ -47,7 +43,7 @@ Status greet(Context& c, Link& link, const shard::SiteView& site, const std::str
                  link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime));
   DRUMLIN_ASSIGN(shard::SiteView now, obey_greeting(c, pair, other));
   const shard::OtherSiteReport report{other.unreadable, other.cluster == id};
-  if (!is_partner_of(now, pair) || report == now.other || now.level < shard::kFormerSites)
+  if (!is_partner(now.record, pair) || report == now.other || now.level < shard::kFormerSites)
     return {};
   return c.change(now, {.other = report});
 }
@@ -113,7 +109,7 @@ Result<Standing> answer_greeting(Context& c, const std::string& pair, const Stan
   if (!knows_pair(site, pair))
     return Status(Code::kFailedPrecondition, "it is no longer paired with this cluster");
   Standing out = standing_of(site, pair, c.settings.cluster_id());
-  if (is_partner_of(site, pair)) out.unreadable = c.settings.find_unreadable();
+  if (is_partner(site.record, pair)) out.unreadable = c.settings.find_unreadable();
   return out;
 }
 

@@ -54,10 +54,6 @@ SiteRecord for_command(const SiteView& site, SiteStep step) {
   return record;
 }
 
-bool is_partner(const SiteRecord& record, const std::string& pair) {
-  return record.pair == pair && !record.key.empty();
-}
-
 shard::Cut cut_with_time(const SiteView& site) {
   shard::Cut cut = site.cut;
   cut.time = site.moment.time;
@@ -515,6 +511,10 @@ ChangeSite forget_partner(const SiteView& site, uint64_t new_owner) {
 }
 
 // --- Greetings
+
+bool is_partner(const SiteRecord& record, const std::string& pair) {
+  return record.pair == pair && !record.key.empty();
+}
 
 const FormerSite* find_former(const SiteView& site, const std::string& pair) {
   const auto found = std::ranges::find(site.formers.each, pair, &FormerSite::pair);

@@ -73,6 +73,8 @@ ChangeSite forget_partner(const SiteView& site, uint64_t new_owner);
 
 // --- Greetings
 
+// Whether the pair is the present one.
+bool is_partner(const shard::SiteRecord& record, const std::string& pair);
 // Null if the pair is the present one, or unknown.
 const shard::FormerSite* find_former(const SiteView& site, const std::string& pair);
 // What the site says to the other member of that pair. REQUIRES: the site knows the pair.

@@ -90,7 +90,7 @@ class RoleSearch {
     open_.push_back({{}, commands, 0});
   }
 
-  // Returns the history that has led to a violation; empty: there is none.
+  // Returns the moves that lead to the first violation, or an empty string if no state has one.
   std::string run() {
     for (; !open_.empty(); open_.pop_front()) {
       const State& state = open_.front();
@@ -179,6 +179,7 @@ TEST(RoleEnumeration, OneOwnerTakesWritesAfterAStartFromAnOlderDirectory) {
   search_roles(4, /*with_copy=*/true);
 }
 
+// Too slow for CI. Run it with --gtest_also_run_disabled_tests.
 TEST(RoleEnumeration, DISABLED_LongerHistories) {
   search_roles(10, /*with_copy=*/false);
   search_roles(6, /*with_copy=*/true);

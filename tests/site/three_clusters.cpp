@@ -160,7 +160,8 @@ void ThreeClusters::ask_to_yield(size_t cluster, Answer answer) {
         yielded.ok() ? end_switch(site(cluster), some_cut()) : give_up_step(site(cluster), {}));
 }
 
-// A detachment goes on without an answer, so here kIsLost stands for a lost request.
+// A standby detaches itself even if its primary does not answer. So here kIsLost means that the
+// primary never gets the request.
 void ThreeClusters::take_over(size_t cluster, Answer answer) {
   const shard::SiteRecord& own = record(cluster);
   const std::optional<size_t> other = partner_of(cluster);

@@ -84,7 +84,7 @@ struct FormerSites {
 // The objects that a site knows it cannot read.
 struct Unreadable {
   static constexpr size_t kMaxNames = 10;
-  uint64_t count = 0;              // at least so many
+  uint64_t count = 0;              // a lower bound
   std::vector<std::string> names;  // of some, as "bucket/key"
   bool operator==(const Unreadable&) const = default;
   void fields(auto& a) { a(count, names); }
