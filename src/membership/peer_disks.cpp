@@ -314,7 +314,12 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
       fmt::format("node {} refuses this node: {}", peer.value(), why.message());
   if (!outdated) {
     refusals_[peer] = why.message();
-    if (refusals_.size() * 2 > config_.members.size() - 1) events_.refused({Code::kRefused, said});
+    const auto counts = [this](const auto& refusal) {
+      const auto standing = standings_.find(refusal.first);
+      return standing == standings_.end() || standing->second.disk != rpc::Standing::Disk::kFresh;
+    };
+    if (std::ranges::count_if(refusals_, counts) * 2 > std::ssize(config_.members) - 1)
+      events_.refused({Code::kRefused, said});
     return;
   }
   events_.refused({Code::kRefused, said});

@@ -116,10 +116,12 @@ class PeerDisks : public rpc::PeerAdmission {
   void parted(NodeId peer) override;
   void recorded_by(NodeId peer) override;
   // A fresh disk that most others refuse is useless, and its node stops. If fewer refuse it, the
-  // mistake may be theirs, such as a typing error in one configuration, and it waits. A member
-  // stops and marks its disk if a single peer proves it to be outdated: that peer has met a later
-  // boot of this disk, and peers that have not cannot disprove it. Without proof no member stops,
-  // because any sender could claim it.
+  // mistake may be theirs, such as a typing error in one configuration, and it waits. Other fresh
+  // disks do not count: all that they know may come from a retired machine.
+  //
+  // A member stops and marks its disk if a single peer proves it to be outdated: that peer has met
+  // a later boot of this disk, and peers that have not cannot disprove it. Without proof no member
+  // stops, because any sender could claim it.
   void refused_by(NodeId peer, const Status& why, bool outdated) override;
   void mistaken_by(NodeId dialer) override;
 

@@ -216,6 +216,24 @@ TEST(PeerDisks, FreshDiskThatMostOthersRefuseMustStop) {
             "node 2 refuses this node: node 2 knows node 1 by another disk");
 }
 
+TEST(PeerDisks, RefusalsOfFreshDisksStopNoNode) {
+  Boot boot(cluster(3));
+  boot.run([&](PeerDisks& m) {
+    const auto both_refuse = [&](rpc::Standing::Disk disk) {
+      for (rpc::PeerIdentity other : {peer(2, 0xaa), peer(3, 0xbb)}) {
+        other.standing.disk = disk;
+        EXPECT_TRUE(admit(m, other).ok());
+        m.refused_by(other.node, Status(Code::kRefused, "another disk"), false);
+      }
+    };
+    both_refuse(rpc::Standing::Disk::kFresh);
+    EXPECT_TRUE(boot.refused.empty());
+    EXPECT_EQ(m.waits_for(), "nodes 2, 3; another disk; another disk");
+    both_refuse(rpc::Standing::Disk::kMember);
+    EXPECT_EQ(boot.refused.size(), 1U);
+  });
+}
+
 TEST(PeerDisks, MemberThatIsRefusedGoesOn) {
   Boot boot(cluster(2));
   boot.run([](PeerDisks& m) {
