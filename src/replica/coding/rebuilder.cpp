@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replica/coding/decisions.h"
+#include "replica/coding/other_site_cells.h"
 #include "replica/read_state.h"
 #include "replica/repair/check_interval.h"
 #include "shard/coding/rows.h"
@@ -127,10 +128,16 @@ Status Rebuilder::restore(const CodedBodyPtr& body, const Target& target) {
   });
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe) {
     DRUMLIN_TRY(context_.throttle(geometry.cell_bytes(stripe)));
-    DRUMLIN_ASSIGN(const Blob cell, context_.parts.reader.read_cell(body, stripe, column, lost,
-                                                                    context_.deadline()));
+    Result<Blob> cell =
+        context_.parts.reader.read_cell(body, stripe, column, lost, context_.deadline());
+    if (!cell.ok() && lost) {
+      auto theirs =
+          cell_from_other_site(context_.parts.services, *body, stripe, column, context_.deadline());
+      if (theirs.ok()) cell = std::move(theirs);
+    }
+    DRUMLIN_TRY(cell.status());
     DRUMLIN_TRY(
-        context_.store_cell(*body, target.slot, to, stripe, body->crc_of(stripe, column), cell));
+        context_.store_cell(*body, target.slot, to, stripe, body->crc_of(stripe, column), *cell));
   }
   return context_.finish_fragment(*body, target.slot, to);
 }
