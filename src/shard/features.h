@@ -90,9 +90,14 @@ inline constexpr uint32_t kHosts = 23;
 inline constexpr uint32_t kNamedDisks = 24;   // in the registry, and in changes of members
 inline constexpr uint32_t kFormerSites = 25;  // and owners of remotes
 inline constexpr uint32_t kSiteRights = 25;   // revocations at a fenced site, and in its feed
-inline constexpr uint32_t kAwaitedDeletes =
-    25;                                       // a bucket outlasts the deletes that it must repeat
 inline constexpr uint32_t kSharedParts = 25;  // of appends: in tiers, and at a standby
+// A bucket outlasts the deletes that it must repeat.
+inline constexpr uint32_t kAwaitedDeletes = 25;
+inline constexpr uint32_t kFloorByClock = 25;  // of versions, after a change of sites
+inline constexpr uint32_t kEventOrigins = 25;  // and events that travel to a standby
+inline constexpr uint32_t kRechecks = 25;      // of destinations, after unanswered requests
+inline constexpr uint32_t kTierEtags = 25;
+inline constexpr uint32_t kStagedMoves = 25;  // to tiers, at a standby
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

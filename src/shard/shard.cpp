@@ -123,7 +123,8 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
       uint64_t base = state_.era.base;
       if (has_eras && term != state_.dated) {
         staged_.dated = term;
-        base = base_by_clock(base, index.value(), command.log_time);
+        base = base_by_clock(base, index.value(), command.log_time,
+                             state_.level >= kFloorByClock ? state_.site.floor : 0);
       }
       if (has_eras && state_.site.floor > index.value() + base)
         base = state_.site.floor - index.value();

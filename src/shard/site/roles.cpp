@@ -19,9 +19,6 @@
 namespace drumlin::shard {
 namespace {
 
-// The former primary may have gone on for this many entries without a version being used twice.
-constexpr uint64_t kVersionMargin = uint64_t{1} << 28U;
-
 template <typename T, typename... Types>
 constexpr bool kIsOneOf = (std::is_same_v<T, Types> || ...);
 
@@ -114,6 +111,28 @@ Status end_backups(Context& c) {
   return {};
 }
 
+// Each election at the other site has raised its versions to the clock, also after its last cut.
+Status raise_floor(Context& c, const SetSite& set) {
+  ShardSite& site = c.state.site;
+  const uint64_t clock = c.state.level >= kFloorByClock ? version_by_clock(c.date()) : 0;
+  const bool takes_over = site.role == SiteRole::kStandby && set.role != SiteRole::kStandby;
+  // The other site adds a margin now. A promotion before its first cut must get above that.
+  const bool hands_over =
+      site.role == SiteRole::kFrozen && set.role == SiteRole::kStandby && set.start;
+  if (takes_over || hands_over) {
+    // The table of users may be ahead of its shard after a restore.
+    DRUMLIN_ASSIGN(const UsersMeta users, read_users_meta(c));
+    const uint64_t newest = takes_over ? site.copy.progress.horizon.version() : c.version();
+    const uint64_t margin = takes_over ? kSiteVersionMargin : 2 * kSiteVersionMargin;
+    site.floor = std::max(site.floor, std::max({newest, users.version, clock}) + margin);
+  } else if (clock != 0 && takes_writes(set.role) && site.has_changed_hands()) {
+    // A former primary may have written until now: its fencing changes the record. The margin is
+    // smaller, because this site's standby may be promoted without having seen it.
+    site.floor = std::max(site.floor, clock + (kSiteVersionMargin / 4));
+  }
+  return {};
+}
+
 }  // namespace
 
 bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload) {
@@ -137,17 +156,7 @@ Result<Reply> apply(Context& c, const SetSite& set) {
   ShardSite& site = c.state.site;
   if (set.revision < site.revision) return refused(Detail::kNone);
   if (set.revision == site.revision) return reply_of(Code::kOk, Detail::kNone, c.index());
-  const bool takes_over = site.role == SiteRole::kStandby && set.role != SiteRole::kStandby;
-  // The other site adds a margin now. A promotion before its first cut must get above that.
-  const bool hands_over =
-      site.role == SiteRole::kFrozen && set.role == SiteRole::kStandby && set.start;
-  if (takes_over || hands_over) {
-    // The table of users may be ahead of its shard after a restore.
-    DRUMLIN_ASSIGN(const UsersMeta users, read_users_meta(c));
-    const uint64_t newest = takes_over ? site.copy.progress.horizon.version() : c.version();
-    const uint64_t margin = takes_over ? kVersionMargin : 2 * kVersionMargin;
-    site.floor = std::max(site.floor, std::max(newest, users.version) + margin);
-  }
+  DRUMLIN_TRY(raise_floor(c, set));
   if (keeps_feed(set.role) && !keeps_feed(site.role)) {
     site.feed.since = site.feed.newest = c.index();
     site.feed.saved = site.below_next(c.version());

@@ -14,6 +14,12 @@ namespace {
 // The year 2112. Versions stay below 2^53, up to which JavaScript reads JSON numbers exactly.
 constexpr uint64_t kMaxMicroseconds = uint64_t{1} << 52;
 constexpr uint64_t kMaxBaseStep = uint64_t{1} << 30;
+constexpr uint64_t kMaxFloorLead = 4 * kSiteVersionMargin;
+constexpr uint64_t kFloorClockDivisor = 8;
+
+uint64_t microseconds_of(WallTime time) {
+  return static_cast<uint64_t>(std::max<int64_t>(0, unix_nanos(time) / 1000));
+}
 
 // The first era that begins after the entry.
 auto after(const std::vector<Era>& eras, uint64_t index) {
@@ -50,11 +56,19 @@ void Eras::extend(const Eras& later) {
   each.insert(each.end(), first, later.each.end());
 }
 
-uint64_t base_by_clock(uint64_t base, uint64_t index, WallTime time) {
-  const auto now = static_cast<uint64_t>(std::max<int64_t>(0, unix_nanos(time) / 1000));
-  if (now < kMaxMicroseconds && now > index + base) return now - index;
+uint64_t version_by_clock(WallTime time) {
+  return microseconds_of(time) < kMaxMicroseconds ? microseconds_of(time) : 0;
+}
+
+uint64_t base_by_clock(uint64_t base, uint64_t index, WallTime time, uint64_t floor) {
+  uint64_t version = version_by_clock(time);
+  // Versions that a change of sites has put ahead follow a slower clock until the real one has
+  // caught up. So no number of elections uses up the margin of the next takeover.
+  if (floor != 0 && version != 0 && version + kMaxFloorLead > floor)
+    version = std::max(version, floor + ((version + kMaxFloorLead - floor) / kFloorClockDivisor));
+  if (version > index + base) return version - index;
   // A clock is wrong, or was. A step of arbitrary length still keeps two histories apart.
-  return base + now % kMaxBaseStep;
+  return base + microseconds_of(time) % kMaxBaseStep;
 }
 
 Result<Eras> read_eras(const kv::View& view, const Keys& keys, const Era& present, uint64_t index) {

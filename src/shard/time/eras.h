@@ -46,7 +46,15 @@ struct Eras {
   void fields(auto& a) { a(each); }
 };
 
+// The version that a term begins with at that time. 0: the time cannot be right.
+uint64_t version_by_clock(WallTime time);
+
+// A site that takes over begins so far above the versions of the other, and above the clock. That
+// is 4.5 minutes, and covers the difference between the sites' clocks.
+inline constexpr uint64_t kSiteVersionMargin = uint64_t{1} << 28U;
+
 // The new base at the first command of a term, given its index and time. Never below `base`.
-uint64_t base_by_clock(uint64_t base, uint64_t index, WallTime time);
+// `floor`: as in ShardSite.
+uint64_t base_by_clock(uint64_t base, uint64_t index, WallTime time, uint64_t floor);
 
 }  // namespace drumlin::shard
