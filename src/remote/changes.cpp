@@ -67,7 +67,7 @@ Status check_has_bodies(Context& c, const shard::Remote& tier, S3Server& server,
       if (rows.each.empty()) break;
       for (const shard::Relocation& row : rows.each) {
         if (row.stored && row.stored->id == tier.id && row.failures == 0)
-          return check_stored(server, row).with_context("it lacks what was moved to this tier");
+          return check_present(server, row).with_context("it lacks what was moved to this tier");
       }
       query.first = rows.each.back().body.number + 1;
     }

@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "base/search.h"
 #include "remote/tiers/tier_steps.h"
+#include "remote/tiers/unused_objects.h"
 #include "router/site_gate.h"
 #include "runtime/fan_out.h"
 
@@ -32,6 +33,11 @@ bool TierMover::is_active(const std::string& tier) const {
   });
 }
 
+std::string TierMover::unknown_object_in(const std::string& tier) const {
+  const auto found = unknown_objects_.find(tier);
+  return found == unknown_objects_.end() ? std::string() : found->second;
+}
+
 void TierMover::run() {
   while (c_.runtime.sleep_for(kTierLookEvery, &c_.stopping).ok()) {
     for (const auto& [key, entry] : c_.directory.remotes()) {
@@ -43,6 +49,7 @@ void TierMover::run() {
       c_.runtime.spawn("tier mover", [this, tier] {
         serve(tier);
         served_.erase(tier);
+        unknown_objects_.erase(tier);
       });
     }
   }
@@ -141,13 +148,10 @@ Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
                              const shard::Relocation& row) {
   const EntryPtr entry = c_.directory.tier_of(*row.stored);
   if (!entry || entry->record.paused) return {};
-  const Status found = check_stored(*entry->server, row);
+  const Status found = check_stored(c_, shard, row, *entry);
   reader_.note_outcome(tier, found);
   if (found.is(Code::kCorrupt)) return note_failure(tier, shard, row, found);
-  if (!found.ok()) return is_refusal(found) ? Status() : found;
-  // The operator has brought the object back.
-  const shard::FinishMove again{{}, row.body.number, *row.stored};
-  return row.failures > 0 ? c_.write(shard, again).status() : Status();
+  return is_refusal(found) ? Status() : found;
 }
 
 Status TierMover::fetch_lost_bodies(const std::string& tier, uint32_t shard) {
@@ -179,6 +183,11 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
       at.body = row.body.number + 1;
     }
     if (rows.each.size() == kScrubbedPerPass) return {};
+  }
+  if (c_.local.leader(0) != c_.origin.node) {
+    unknown_objects_.erase(tier);
+  } else if (auto unknown = find_unknown_object(c_, tier); unknown.ok()) {
+    unknown_objects_[tier] = std::move(*unknown);
   }
   // Status shows only a recent error, and a tier whose keys were revoked must not seem healthy.
   const Duration rest = reader_.error_of(tier).empty()

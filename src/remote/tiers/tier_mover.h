@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,6 +19,8 @@ class TierMover {
   TierMover(Context& c, TierReader& reader) : c_(c), reader_(reader) {}
   // Until the node stops.
   void run();
+  // As find_unknown_object() after the last scrub. Only the leader of shard 0 looks.
+  std::string unknown_object_in(const std::string& tier) const;
 
  private:
   // What a pass over the shards has found.
@@ -48,6 +51,7 @@ class TierMover {
   Context& c_;
   TierReader& reader_;
   std::set<std::string> served_;
+  std::map<std::string, std::string> unknown_objects_;  // by tier
 };
 
 }  // namespace drumlin::remote

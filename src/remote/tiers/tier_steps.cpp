@@ -7,6 +7,7 @@
 #include "base/hash/digest.h"
 #include "remote/tiers/tier_reader.h"
 #include "router/objects/body_reader.h"
+#include "transfer/text.h"
 #include "transfer/upload.h"
 #include "xml/element.h"
 
@@ -14,6 +15,7 @@ namespace drumlin::remote {
 namespace {
 
 constexpr uint64_t kPartBytes = 16U << 20U;
+constexpr size_t kMaxEtagBytes = 80;
 constexpr uint64_t kVerifiedAtOnce = 8U << 20U;
 
 Status no_such_tier() {
@@ -36,9 +38,9 @@ Result<Blob> read_chunk(Context& c, uint32_t shard, const shard::LargeBody& body
   return Status(Code::kCorrupt, "a chunk does not match its checksum");
 }
 
-// Reads the object back from chunk `first` on, and compares its size.
-Status verify(S3Server& server, const std::string& name, const shard::LargeBody& body,
-              uint32_t first) {
+// Reads the object back from chunk `first` on, and compares its size. Returns its ETag.
+Result<std::string> verify(S3Server& server, const std::string& name, const shard::LargeBody& body,
+                           uint32_t first) {
   const auto chunks = static_cast<uint32_t>(body.crcs.size());
   const auto step =
       static_cast<uint32_t>(std::max<uint64_t>(kVerifiedAtOnce / body.chunk_bytes, 1));
@@ -48,8 +50,9 @@ Status verify(S3Server& server, const std::string& name, const shard::LargeBody&
   // Without a document, a missing bucket looks the same.
   if (head.is(Code::kNotFound)) DRUMLIN_TRY(fetch_chunks(server, name, body, 0, 1).status());
   DRUMLIN_TRY(head.status());
-  if (head->head.headers.get("Content-Length") == std::to_string(body.size)) return {};
-  return {Code::kCorrupt, fmt::format("the object {} of the tier has another size", name)};
+  if (head->head.headers.get("Content-Length") == std::to_string(body.size))
+    return transfer::bare_etag(head->head.headers.get("ETag").substr(0, kMaxEtagBytes));
+  return Status(Code::kCorrupt, fmt::format("the object {} of the tier has another size", name));
 }
 
 uint32_t last_chunk(const shard::LargeBody& body) {
@@ -69,13 +72,14 @@ Status abort_uploads(S3Server& server, const std::string& name, std::string* cod
 }
 
 Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
-                   const shard::TierObject& object, const Entry& tier) {
+                   const shard::TierObject& object, std::string etag, const Entry& tier) {
   // Another node may have changed the address, and reads would not find the object there.
   DRUMLIN_TRY(c.directory.refresh());
   if (tier.replaced.cancelled()) return {Code::kUnavailable, "the tier was changed during a move"};
   // The command releases the local copy, so the object must be in the tier that was verified.
   DRUMLIN_CHECK_EQ(object.id, tier.record.id);
-  return c.write(shard, shard::FinishMove{{}, row.body.number, object}).status();
+  if (c.local.shard_level(shard) < shard::kTierEtags) etag.clear();
+  return c.write(shard, shard::FinishMove{{}, row.body.number, object, std::move(etag)}).status();
 }
 
 Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
@@ -110,23 +114,23 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
     // An equal ETag shows that the server has hashed the same bytes. With some encryption it
     // differs.
     const uint32_t unproved = stored.etag == expected_etag ? last_chunk(row.body) : 0;
-    DRUMLIN_TRY(verify(*tier.server, object.name, row.body, unproved));
+    DRUMLIN_ASSIGN(std::string etag, verify(*tier.server, object.name, row.body, unproved));
     // The request that begins an upload in parts is repeated if its answer is lost.
     if (what.exact_part_bytes < row.body.size)
       DRUMLIN_TRY(abort_uploads(*tier.server, object.name));
     c.runtime.probe("tier.uploaded");
     c.count_sent(record.name, 1, row.body.size);
-    return finish_move(c, shard, row, object, tier);
+    return finish_move(c, shard, row, object, std::move(etag), tier);
   });
 }
 
 // No read has used the tier's object since the restore, so all of it is checked.
 Status release_local(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
-  const Status intact = verify(*tier.server, row.stored->name, row.body, 0);
-  if (intact.is(Code::kCorrupt) && row.failures > 0 && !tier.record.removed)
+  const Result<std::string> etag = verify(*tier.server, row.stored->name, row.body, 0);
+  if (etag.is(Code::kCorrupt) && row.failures > 0 && !tier.record.removed)
     return upload_body(c, shard, row, tier);
-  DRUMLIN_TRY(intact);
-  return finish_move(c, shard, row, *row.stored, tier);
+  DRUMLIN_TRY(etag.status());
+  return finish_move(c, shard, row, *row.stored, *etag, tier);
 }
 
 Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row, uint64_t number) {
@@ -177,10 +181,26 @@ Status fetch_from_other_site(Context& c, uint32_t shard, const shard::Relocation
   return fetch_body(c, shard, row);
 }
 
-Status check_stored(S3Server& server, const shard::Relocation& row) {
-  // A body that has failed is read whole, since its size may be right.
-  const auto first = row.failures > 0 ? 0 : static_cast<uint32_t>(row.body.crcs.size());
-  return verify(server, row.stored->name, row.body, first);
+Status check_present(S3Server& server, const shard::Relocation& row) {
+  return verify(server, row.stored->name, row.body, last_chunk(row.body) + 1).status();
+}
+
+Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, const Entry& tier) {
+  const auto verify_from = [&](uint32_t first) {
+    return verify(*tier.server, row.stored->name, row.body, first);
+  };
+  uint32_t first = 0;
+  if (row.failures == 0) {
+    DRUMLIN_ASSIGN(const std::string etag, verify_from(last_chunk(row.body) + 1));
+    if (etag == row.etag || c.local.shard_level(shard) < shard::kTierEtags) return {};
+    // An upgrade must not download the whole tier, which its provider may charge for.
+    if (row.etag.empty()) first = last_chunk(row.body);
+  }
+  // Equal bytes can have another ETag, as after a copy to another server.
+  DRUMLIN_ASSIGN(std::string etag, verify_from(first));
+  // If this fails, the next check reads the object again.
+  finish_move(c, shard, row, *row.stored, std::move(etag), tier).ignore();
+  return {};
 }
 
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {

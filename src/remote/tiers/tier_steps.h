@@ -13,8 +13,11 @@ namespace drumlin::remote {
 // Takes the row's next step. OK also if the row has changed meanwhile. False: its tier is paused.
 Result<bool> move_body(Context& c, uint32_t shard, const shard::Relocation& row);
 
-// Whether the tier still has the body's object. REQUIRES: it is stored.
-Status check_stored(S3Server& server, const shard::Relocation& row);
+// Whether the server has the body's object, by its size. REQUIRES: it is stored.
+Status check_present(S3Server& server, const shard::Relocation& row);
+// The same, but an object with another ETag, or one that has failed, is read. If it is intact, the
+// row notes that.
+Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, const Entry& tier);
 
 // Deletes the object, and its uploads. False: its tier is paused.
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired);

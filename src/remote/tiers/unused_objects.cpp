@@ -100,4 +100,24 @@ Result<boost::json::object> list_unused_objects(Context& c, const std::string& t
   return out;
 }
 
+Result<std::string> find_unknown_object(Context& c, const std::string& tier) {
+  constexpr int kMaxPages = 100;
+  std::string after;
+  for (int pages = 0; pages < kMaxPages; ++pages) {
+    DRUMLIN_ASSIGN(const boost::json::object page, list_unused_objects(c, tier, {}, after));
+    const EntryPtr entry = c.directory.find(tier);
+    if (!entry) break;
+    for (const boost::json::value& each : page.at("objects").as_array()) {
+      std::string name(each.at("key").as_string());
+      // This cluster may have deleted it after the listing.
+      const auto head = entry->server->client().send(entry->server->request("HEAD", name));
+      if (head.ok()) return name;
+      if (!head.is(Code::kNotFound)) return head.status();
+    }
+    if (!page.contains("next")) break;
+    after = page.at("next").as_string();
+  }
+  return std::string();
+}
+
 }  // namespace drumlin::remote

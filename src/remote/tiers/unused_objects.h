@@ -18,4 +18,8 @@ namespace drumlin::remote {
 Result<boost::json::object> list_unused_objects(Context& c, const std::string& tier,
                                                 std::string folder, const std::string& after);
 
+// The name of such an object among the first ones of this cluster's own folder; empty: none. It is
+// the sign of another cluster with the same id. Yields.
+Result<std::string> find_unknown_object(Context& c, const std::string& tier);
+
 }  // namespace drumlin::remote

@@ -225,6 +225,7 @@ Result<Reply> apply(Context& c, const FinishMove& finish) {
       row.stored = std::exchange(row.attempt, std::nullopt);
     }
     if (row.stored != finish.object) return false;
+    row.etag = finish.etag;
     forget_failures(row);
     if (row.step_at(c.date()) == MoveStep::kReleaseLocal)
       DRUMLIN_TRY(release_chunks(c, std::exchange(row.local, 0)));

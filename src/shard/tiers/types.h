@@ -51,12 +51,14 @@ struct Relocation {
   // Its entry in a queue: the next step, and when that is due.
   MoveStep step = MoveStep::kNone;
   WallTime due{};
+  std::string etag = {};  // that `stored` had when it was verified; empty: not known
 
   MoveStep step_at(WallTime now) const;
   // The tier in whose queue it is. REQUIRES: it has a step.
   const std::string& queue() const { return step == MoveStep::kFetch ? stored->tier : wanted.tier; }
   void fields(auto& a) {
     a(body, owner, wanted, local, stored, attempt, failures, not_before, step, due);
+    a.added(1, etag, kTierEtags);
     if (!stored && (local == 0 || step == MoveStep::kFetch)) a.fail();
   }
 };
@@ -129,7 +131,11 @@ struct FinishMove : MoverCommand {
   static constexpr Locking kLocks = Locking::kNone;
   uint64_t body = 0;
   TierObject object;
-  void fields(auto& a) { a(body, object); }
+  std::string etag = {};
+  void fields(auto& a) {
+    a(body, object);
+    a.added(1, etag, kTierEtags);
+  }
 };
 // As BeginBody.
 struct BeginLocalCopy : MoverCommand {
