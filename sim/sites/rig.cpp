@@ -197,7 +197,7 @@ class SitesHarness {
           client.pause(100ms);
       });
     } else if (name == "switch" || name == "promote") {
-      if (remotes_) remotes_->note_change_of_roles();
+      if (remotes_ && name == "promote") remotes_->note_promotion();
       tasks_.emplace_back(
           [this, name](SiteClient& client) { operator_.change_roles(client, name); });
     } else if (name == "verify") {
@@ -227,7 +227,7 @@ class SitesHarness {
   }
 
   void promote_at_once() {
-    if (remotes_) remotes_->note_change_of_roles();
+    if (remotes_) remotes_->note_promotion();
     ++working_;
     SiteClient::spawn(pair_, fmt::format("hasty operator {}", ++hasty_),
                       [this](SiteClient& client) {

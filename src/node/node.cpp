@@ -352,6 +352,7 @@ void Node::Parts::start() {
     runtime.spawn("transit token", [this] { configured.key_server->watch_token(failed); });
   site::Settings of_site = site_settings(self, hooks, configured);
   of_site.find_unreadable = [this] { return unreadable->find(); };
+  of_site.read_tiers = [this] { return remotes->read_tiers(); };
   site = std::make_unique<site::Site>(runtime, observer, router::Origin{config.id, identity.boot},
                                       *router, *replicas, std::move(of_site));
   services->from_other_site = std::bind_front(&router::OtherSite::read_body, &site->other_site());

@@ -92,7 +92,8 @@ bool is_wanted(const std::vector<std::string>& wanted, std::string_view name) {
 
 json::object record(const Source& source, const feed::Change& change, KeyForm form) {
   const shard::Event& event = *change.event;
-  const std::string id = fmt::format("{:016X}", change.index);
+  const std::string id =
+      fmt::format("{:016X}", event.origin.version != 0 ? event.origin.version : change.index);
   const std::string key =
       form == KeyForm::kEncoded ? encoded_key(event.key) : observe::json_safe(event.key);
   // Of two changes of a key the later one has the greater sequencer.

@@ -30,6 +30,8 @@ struct Work {
   const uint64_t takeovers;  // as in SiteRecord, at the pull
   const Instant round_end;
   Instant lease_end;  // at the earliest. The loop extends it
+  // Changes of the destination whose requests may still be on their way.
+  std::vector<shard::Event> unanswered = {};
 
   // Fails if another node may get the partition before a request that is sent now has arrived.
   Status check_lease() const;

@@ -95,11 +95,45 @@ transfer::Body body_of(Work& work, const store::GotObject& got, uint64_t start) 
   };
 }
 
+shard::Event event_of(shard::Event::What what, const std::string& key,
+                      const Destination::Version* version) {
+  shard::Event out;
+  out.what = what;
+  out.key = key;
+  if (version == nullptr) return out;
+  const shard::ObjectRecord& object = version->record.object;
+  out.named.emplace().id = object.id;
+  out.etag = object.attributes.etag;
+  out.size = object.size;
+  return out;
+}
+
 }  // namespace
 
-Result<transfer::Response> Destination::change(transfer::Request request) {
-  request.guard = [this] { return work_.check_lease(); };
-  return server_.client().send(request);
+Result<transfer::Response> Destination::change(transfer::Request request, shard::Event::What what,
+                                               const Version* version, std::string* error_code) {
+  DRUMLIN_CHECK(!request.key.empty(), "the request would change the bucket");
+  // Users choose the keys, so a tier's objects could be among them.
+  DRUMLIN_CHECK(work_.to->record.kind == shard::Remote::Kind::kBucket);
+  // An error without a code of S3 may come from a proxy that has passed the request on.
+  std::string code;
+  bool was_sent = false;
+  bool is_unanswered = false;
+  request.guard = [&] {
+    if (was_sent && code.empty()) is_unanswered = true;
+    code.clear();
+    Status allowed = work_.check_lease();
+    was_sent = allowed.ok();
+    return allowed;
+  };
+  auto answer = server_.client().send(request, &code);
+  if (was_sent && code.empty() && !answer.ok() && !is_refusal(answer.status()))
+    is_unanswered = true;
+  // The deletion of one copy by its id does no harm if it is late.
+  if (is_unanswered && what != shard::Event::What::kVersionDeleted)
+    work_.unanswered.push_back(event_of(what, request.key, version));
+  if (error_code != nullptr) *error_code = std::move(code);
+  return answer;
 }
 
 Result<Destination::Copy> Destination::upload(const Version& version, const store::GotObject& got,
@@ -114,7 +148,9 @@ Result<Destination::Copy> Destination::upload(const Version& version, const stor
     const bool is_of_parts = value.find('-') != std::string::npos;
     if (!is_of_parts) what.checksum = {name, value};
   }
-  what.send_commit = [this](const transfer::Request& request) { return change(request); };
+  what.send_commit = [&](const transfer::Request& request) {
+    return change(request, shard::Event::What::kWritten, &version);
+  };
   Copy out;
   const auto send = [&]() -> Status {
     DRUMLIN_ASSIGN(const auto copy,
@@ -173,7 +209,8 @@ Status Destination::put_setting(const Version& version, const std::string& id,
   request.body = document;
   request.headers.set("Content-MD5", base64_encode(as_view(md5(document))));
   if (bypasses) request.headers.set("x-amz-bypass-governance-retention", "true");
-  return change(std::move(request)).status();
+  const auto what = name == "tagging" ? shard::Event::What::kTagged : shard::Event::What::kLockSet;
+  return change(std::move(request), what, &version).status();
 }
 
 // HEAD of a delete marker is answered with 405.
@@ -222,14 +259,13 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
 }
 
 Status Destination::remove(const std::string& key, const std::vector<std::string>& ids) {
-  DRUMLIN_CHECK(!key.empty(), "the request would delete the bucket");
   for (const std::string& id : ids) {
     if (id.empty()) continue;
     transfer::Request request = server_.request("DELETE", key, id);
     request.headers.set(shard::kReplicaHeader, "true");
     std::string code;
-    request.guard = [this] { return work_.check_lease(); };
-    const Status deleted = server_.client().send(request, &code).status();
+    const Status deleted =
+        change(std::move(request), shard::Event::What::kVersionDeleted, nullptr, &code).status();
     if (code != "NoSuchVersion" && code != "NoSuchKey") DRUMLIN_TRY(deleted);
   }
   return {};
@@ -246,11 +282,11 @@ Status Destination::uncover(const std::string& key, const std::string& etag) {
 }
 
 Result<std::string> Destination::hide(const std::string& key) {
-  DRUMLIN_CHECK(!key.empty(), "the request would delete the bucket");
   transfer::Request request = server_.request("DELETE", key);
   request.headers.set(shard::kReplicaHeader, "true");
   server_.client().add_request_id(request.headers);
-  DRUMLIN_ASSIGN(const transfer::Response answer, change(std::move(request)));
+  DRUMLIN_ASSIGN(const transfer::Response answer,
+                 change(std::move(request), shard::Event::What::kDeleted));
   return id_in(answer);
 }
 
@@ -265,8 +301,8 @@ Result<std::optional<Destination::Current>> Destination::find(const std::string&
   const std::string_view status = headers.get(shard::kReplicationStatusHeader);
   const bool is_original =
       headers.has("x-drumlin-version") && !status.empty() && status != "REPLICA";
-  return std::optional(
-      Current{id_in(*head), transfer::bare_etag(headers.get("ETag")), is_original});
+  return std::optional(Current{id_in(*head), transfer::bare_etag(headers.get("ETag")), is_original,
+                               parse_unsigned(headers.get("Content-Length")).value_or(0)});
 }
 
 }  // namespace drumlin::remote

@@ -26,6 +26,7 @@ class Destination {
     std::string id;
     std::string etag;
     bool is_original = false;  // it is known to be no copy, and the destination replicates it
+    uint64_t size = 0;
   };
   struct Copy {
     std::string id;
@@ -58,7 +59,10 @@ class Destination {
   Result<std::optional<Current>> find(const std::string& key, const std::string& id);
 
  private:
-  Result<transfer::Response> change(transfer::Request request);
+  // `version`: the one that the request copies or describes, if any.
+  Result<transfer::Response> change(transfer::Request request, shard::Event::What what,
+                                    const Version* version = nullptr,
+                                    std::string* error_code = nullptr);
   Status put_setting(const Version& version, const std::string& id, const std::string& name,
                      const std::string& document, bool bypasses = false);
   Result<Copy> upload(const Version& version, const store::GotObject& got,

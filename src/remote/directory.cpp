@@ -56,6 +56,31 @@ Status check_s3_remote(const shard::Remote& remote) {
   return {};
 }
 
+Result<router::RemoteRecords> read_records(Context& c) {
+  // A standby answers no read during its first copy, but it already moves bodies to their tiers.
+  const auto is_copying = [&site = c.router.site().known()] {
+    return site.record.follows() && !site.moment.exists();
+  };
+  store::ListObjects list;
+  list.bucket = shard::kRemotesBucket;
+  list.value_bytes = 1U << 20U;
+  router::RemoteRecords out;
+  for (bool more = true; more;) {
+    const auto page = c.ask(list);
+    if (page.is(Code::kNotFound)) break;
+    if (!page.ok() && is_copying() && c.other_site != nullptr) {
+      if (auto tiers = c.other_site->tiers_of_primary(); tiers.ok()) return tiers;
+    }
+    DRUMLIN_TRY(page.status());
+    for (const shard::ListedKey& item : page->items) {
+      list.after = item.key;
+      out.each.push_back({list.after, std::string(item.value), item.version});
+    }
+    more = page->truncated;
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string key_of(const shard::Remote& remote) {
@@ -112,22 +137,12 @@ Directory::Directory(Context& c) : c_(c) {
 
 Status Directory::refresh() {
   const uint64_t number = ++refreshes_;
-  store::ListObjects list;
-  list.bucket = shard::kRemotesBucket;
-  list.value_bytes = 1U << 20U;
+  DRUMLIN_ASSIGN(const router::RemoteRecords stored, read_records(c_));
   std::map<std::string, std::pair<shard::Remote, uint64_t>> records;
-  for (bool more = true; more;) {
-    const auto page = c_.ask(list);
-    if (page.is(Code::kNotFound)) break;
-    DRUMLIN_TRY(page.status());
-    for (const shard::ListedKey& item : page->items) {
-      list.after = item.key;
-      // That of a later release is missing here, which status reports.
-      auto record = shard::decode_remote(item.value);
-      if (record.ok() && check_remote(*record).ok())
-        records[list.after] = {std::move(*record), item.version};
-    }
-    more = page->truncated;
+  for (const auto& [key, value, version] : stored.each) {
+    // That of a later release is missing here, which status reports.
+    auto record = shard::decode_remote(value);
+    if (record.ok() && check_remote(*record).ok()) records[key] = {std::move(*record), version};
   }
   if (c_.stopping.cancelled()) return {Code::kUnavailable, "the node stops"};
   if (number < shown_refresh_) return {};

@@ -68,7 +68,7 @@ class Messages {
         return each.webhook() == work_.to->record.name && each.matches(*change.event);
       });
       if (rule == rules_.end()) continue;
-      batch_.push_back({store::change_id(*work_.bucket, delivery, change.event->serial),
+      batch_.push_back({store::change_id(*work_.bucket, delivery, *change.event),
                         source_.bucket + "/" + change.event->key,
                         boost::json::serialize(message_of(*rule, source_, change))});
       places_.push_back(read_);

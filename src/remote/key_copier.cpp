@@ -25,6 +25,18 @@ CopyReceipt receipt_of(const shard::ObjectRecord& version, const shard::Remote& 
                                                         : CopyReceipt{remote.name, remote.id};
 }
 
+// The ETag of an object in parts depends on their sizes.
+bool is_copy_of(const std::string& etag, uint64_t size, const Destination::Current& shown) {
+  const bool has_parts = (etag + shown.etag).find('-') != std::string::npos;
+  return size == shown.size && (has_parts || etag == shown.etag);
+}
+
+bool has_caused(const shard::Event& change, const std::optional<Destination::Current>& shown) {
+  if (!shown) return change.what == shard::Event::What::kDeleted;
+  return change.what == shard::Event::What::kWritten &&
+         is_copy_of(change.etag, change.size, *shown);
+}
+
 }  // namespace
 
 KeyCopier::KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& scan)
@@ -63,12 +75,11 @@ Status KeyCopier::run(Task task) {
       may_be_misordered = may_be_misordered || (is_covered_over && scan_.failed != failed);
       task.from_rank = shard::rank_of(each->object) + 1;
     }
-    const bool checks_top = may_be_misordered || task.care >= Care::kTop;
+    const bool checks_top = may_be_misordered || task.care >= Care::kTop || task.rechecks;
     if (buried || checks_top) task.through_rank = UINT64_MAX;
     if (page.more && task.from_rank - 1 > task.through_rank) return {};
     if (buried || page.more) continue;
-    if (page.removals.empty())
-      return checks_top ? check_top(task.key, !may_be_misordered) : Status();
+    if (page.removals.empty()) return checks_top ? check_top(task, may_be_misordered) : Status();
     const uint64_t failed = scan_.failed;
     DRUMLIN_TRY(repeat_removals(task.key, page.removals));
     // A removal that has failed stays, and would come again.
@@ -246,8 +257,11 @@ Status KeyCopier::repeat_removals(const std::string& key,
     forget.ids.push_back(removal.object.id);
   }
   if (repeated != nullptr) {
+    const auto may_hide = [&](const Destination::Current& shown, bool has_versions) {
+      return shown.id.empty() ? had_copy : repeated->markers && !has_versions;
+    };
     DRUMLIN_ASSIGN(const bool done,
-                   insist(key, [&] { return restore_top(key, *repeated, had_copy); }));
+                   insist(key, [&] { return restore_top(key, *repeated, {may_hide}); }));
     if (!done) return {};
   }
   return forget.ids.empty() ? Status() : work_.c.write(shard_, std::move(forget)).status();
@@ -271,19 +285,52 @@ Status KeyCopier::uncover(const std::string& key) {
 }
 
 // A former primary may have copied versions that this site never got.
-Status KeyCopier::check_top(const std::string& key, bool only_current) {
+Status KeyCopier::check_top(const Task& task, bool may_be_misordered) {
+  const std::string& key = task.key;
   const shard::ReplicationRule* const rule = find_or_null(rules_.rules, [&](const auto& each) {
     return each.enabled && each.remote == remote_ && key.starts_with(each.prefix);
   });
   if (rule == nullptr) return {};
-  return insist(key, [&] { return restore_top(key, *rule, false, only_current); }).status();
+  Remedies remedies;
+  // Other objects without a version here have expired here, or are another writer's.
+  remedies.may_hide = [&](const Destination::Current& shown, bool has_versions) {
+    const auto is_given_up = [&](const auto& each) {
+      return (each->resent || (rule->deletes && !has_versions)) && has_caused(*each, shown);
+    };
+    return rule->markers && !shown.id.empty() &&
+           ((task.erased && !has_versions) || std::ranges::any_of(task.doubted, is_given_up));
+  };
+  remedies.may_cover = [&](const Shown& shown, bool is_current) -> Result<bool> {
+    if (may_be_misordered) return true;
+    // The destination may show a later version, which has expired here.
+    if (shown && !is_current) return false;
+    if (task.care >= Care::kTop || task.erased) return true;
+    return is_earlier_change(task, shown);
+  };
+  return insist(key, [&] { return restore_top(key, *rule, remedies); }).status();
+}
+
+Result<bool> KeyCopier::is_earlier_change(const Task& task, const Shown& shown) const {
+  for (uint64_t rank = 0;;) {
+    DRUMLIN_ASSIGN(const shard::KeyVersions page, read(task.key, rank, false));
+    for (const shard::VersionRecord& each : page.versions) {
+      const shard::ObjectRecord& object = each.object;
+      rank = shard::rank_of(object) + 1;
+      if (shown ? !each.marker && is_copy_of(object.attributes.etag, object.size, *shown)
+                : each.marker)
+        return true;
+    }
+    if (!page.more) break;
+  }
+  return std::ranges::any_of(task.doubted,
+                             [&](const auto& each) { return has_caused(*each, shown); });
 }
 
 // After a removal the destination may still show the version: it keeps no versions, or it has a
 // second copy, whose answer was lost. Such a copy cannot be told from another writer's object, so
 // it is covered, and not deleted.
 Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRule& rule,
-                              bool had_copy, bool only_current) {
+                              const Remedies& remedies) {
   std::optional<shard::VersionRecord> top;
   bool has_versions = false;
   bool top_is_current = false;
@@ -306,19 +353,22 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
   // It may be on its way here. If it were covered, each side would end up with the other's version.
   if (shown && shown->is_original) return {};
   if (!top) {
-    const bool hides = shown && (shown->id.empty() ? had_copy : rule.markers && !has_versions);
+    const bool hides = shown && remedies.may_hide(*shown, has_versions);
     return hides ? destination_.hide(key).status() : Status();
   }
   // The marker came from the destination, or lifecycle rules have made one on each side.
   if (is_deleted && !shown) return {};
-  // The destination may show a later version, which has expired here.
-  if (shown && only_current && !top_is_current) return {};
   CopyReceipt receipt = receipt_of(top->object, work_.to->record);
   const bool matches = top->marker
                            ? !shown
                            : shown && ((!shown->id.empty() && contains(receipt.ids, shown->id)) ||
-                                       shown->etag == top->object.attributes.etag);
+                                       shown->etag == top->object.attributes.etag ||
+                                       (!receipt.etag.empty() && shown->etag == receipt.etag));
   if (matches) return {};
+  if (remedies.may_cover) {
+    DRUMLIN_ASSIGN(const bool covers, remedies.may_cover(shown, top_is_current));
+    if (!covers) return {};
+  }
   work_.c.runtime.probe("replication.top_restored");
   const auto* const own_rule = rules_.rule_for(remote_, key, top->object, top->marker);
   return copy({key, *top, own_rule != nullptr ? *own_rule : rule}, std::move(receipt)).status();

@@ -34,6 +34,12 @@ class KeyCopier {
     // although the destination may have the state in between.
     std::vector<uint64_t> changed = {};
     std::vector<uint64_t> relocked = {};  // those of them whose lock has changed
+    // Asks whether a late request has put an earlier change on top. Unlike Care::kTop, that leaves
+    // the objects of other writers alone.
+    bool rechecks = false;
+    // Changes that may be on top there, even if their versions do not exist here.
+    std::vector<std::shared_ptr<const shard::Event>> doubted = {};
+    bool erased = false;  // one of them is a permanent delete that was repeated there
   };
 
   // It counts in `scan`. References must outlive it.
@@ -42,6 +48,7 @@ class KeyCopier {
   // OK also if versions were marked as failed. Several fibers may run it for different keys.
   // Yields.
   Status run(Task task);
+  const shard::Replication& rules() const { return rules_; }
   uint32_t shard() const { return shard_; }
 
  private:
@@ -62,10 +69,18 @@ class KeyCopier {
   Status repeat_removals(const std::string& key, const std::vector<shard::Removal>& removals);
   bool undoes_their_delete(const std::string& key, shard::Removal removal) const;
   Status uncover(const std::string& key);
-  Status check_top(const std::string& key, bool only_current);
-  // `only_current`: a noncurrent version must not cover what the destination shows.
-  Status restore_top(const std::string& key, const shard::ReplicationRule& rule, bool had_copy,
-                     bool only_current = false);
+  Status check_top(const Task& task, bool may_be_misordered);
+  using Shown = std::optional<Destination::Current>;  // nothing: the key is deleted there
+  Result<bool> is_earlier_change(const Task& task, const Shown& shown) const;
+  // What may be done if the destination shows something else than it should.
+  struct Remedies {
+    // For a key of which no version has a copy.
+    std::function<bool(const Destination::Current& shown, bool has_versions)> may_hide;
+    // With the newest version that has one. `is_current`: the key has no later version.
+    std::function<Result<bool>(const Shown& shown, bool is_current)> may_cover = nullptr;
+  };
+  Status restore_top(const std::string& key, const shard::ReplicationRule& rule,
+                     const Remedies& remedies);
   // Returns whether the step was done. If it was refused again and again, it counts as failed.
   Result<bool> insist(const std::string& key, const std::function<Status()>& step);
 

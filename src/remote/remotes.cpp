@@ -86,8 +86,21 @@ void Remotes::watch() {
 
 void Remotes::note_survey(store::RemoteListing listing) {
   if (!listing.complete) keep_errors(parts_->known, listing);
+  for (store::RemoteState& state : listing.each)
+    state.unknown_object = parts_->mover.unknown_object_in(key_of(state.remote));
   publish_gauges(parts_->c.observer.metrics, listing);
   parts_->known = std::move(listing);
+}
+
+Result<router::RemoteRecords> Remotes::read_tiers() {
+  Directory& directory = parts_->c.directory;
+  DRUMLIN_TRY(directory.refresh());
+  router::RemoteRecords out;
+  for (const auto& [key, entry] : directory.remotes()) {
+    if (entry->record.kind == shard::Remote::Kind::kTier)
+      out.each.push_back({key, shard::encode(entry->record), entry->version});
+  }
+  return out;
 }
 
 const store::RemoteListing& Remotes::known() const {

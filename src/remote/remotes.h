@@ -33,6 +33,9 @@ class Remotes final : public router::RemoteService {
   // As of the last survey, which is some seconds old.
   const store::RemoteListing& known() const;
 
+  // For a standby without a complete copy. Yields.
+  Result<router::RemoteRecords> read_tiers();
+
   enum class Task : uint8_t { kList, kResend, kDiscard };
   // Applies `task` to one page of the messages that were set aside, for one bucket or for all
   // (empty), including the changes of consumer groups. Returns the response of /v1/undelivered.

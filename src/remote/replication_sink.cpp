@@ -1,17 +1,26 @@
 // Bucket replication (shard/replication/types.h): looks at the keys that the changes name, and then
-// at the next keys of a scan, if one is due.
+// at the next keys of a recheck (rechecks.h) and of a scan, if these are due.
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "remote/delivery_loop.h"
 #include "remote/key_copier.h"
+#include "remote/rechecks.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::remote {
 namespace {
 
+using What = shard::Event::What;
+
 constexpr size_t kKeysAtOnce = 8;  // of a partition
 constexpr uint32_t kScanPage = 200;
+
+// 15 minutes, unless a test has shortened the day.
+Duration recheck_delay(const Work& work) {
+  return std::max<Duration>(work.c.settings.day / 96, 15s);
+}
 
 // Looks at the keys in their order, and returns how many of the first are done.
 Progress look_at(Work& work, KeyCopier& copier, const std::vector<KeyCopier::Task>& tasks) {
@@ -25,8 +34,28 @@ Progress look_at(Work& work, KeyCopier& copier, const std::vector<KeyCopier::Tas
   return out;
 }
 
-Progress follow_changes(Work& work, KeyCopier& copier) {
-  const std::vector<feed::Change>& changes = work.delivery.changes;
+void add_change(KeyCopier::Task& task, const shard::Event& event) {
+  const uint64_t id = event.named ? event.named->id : 0;
+  task.from_rank = std::min(task.from_rank, id);
+  task.through_rank = std::max(task.through_rank, event.version);
+  const bool may_be_erased = event.resent && event.what == What::kVersionDeleted;
+  if (event.what == What::kTagged || event.what == What::kLockSet || may_be_erased)
+    task.changed.push_back(id);
+  if (event.what == What::kLockSet) task.relocked.push_back(id);
+}
+
+bool is_repeated_delete(const Work& work, const shard::Replication& rules,
+                        const shard::Event& event) {
+  return event.what == What::kVersionDeleted && event.by.means == shard::Author::Means::kRequest &&
+         std::ranges::any_of(rules.rules, [&](const shard::ReplicationRule& rule) {
+           return rule.enabled && rule.deletes && rule.remote == work.to->record.name &&
+                  event.key.starts_with(rule.prefix);
+         });
+}
+
+// A change that is resent is one that a former primary has given up (site/lost.h).
+Progress follow_changes(Work& work, KeyCopier& copier, const std::vector<feed::Change>& changes,
+                        bool rechecks) {
   std::vector<KeyCopier::Task> tasks;
   std::vector<size_t> first_changes;
   std::map<std::string_view, size_t> task_of_key;
@@ -38,15 +67,77 @@ Progress follow_changes(Work& work, KeyCopier& copier) {
       first_changes.push_back(i);
     }
     KeyCopier::Task& task = tasks[at->second];
-    task.from_rank = std::min(task.from_rank, event.named ? event.named->id : 0);
-    if (event.what == shard::Event::What::kTagged || event.what == shard::Event::What::kLockSet)
-      task.changed.push_back(event.named ? event.named->id : 0);
-    if (event.what == shard::Event::What::kLockSet) task.relocked.push_back(task.changed.back());
-    task.through_rank = std::max(task.through_rank, event.version);
+    add_change(task, event);
+    if (!rechecks && !event.resent) continue;
+    task.rechecks = true;
+    task.doubted.push_back(changes[i].event);
+    task.erased = task.erased || is_repeated_delete(work, copier.rules(), event);
   }
   Progress out = look_at(work, copier, tasks);
   out.done = out.done < tasks.size() ? first_changes[out.done] : changes.size();
   return out;
+}
+
+shard::FeedCursor cursor_before(const feed::Change& change) {
+  return {change.index, change.event->serial - 1};
+}
+
+bool has_rechecks(const Work& work, const KeyCopier& copier) {
+  return work.c.local.shard_level(copier.shard()) >= shard::kRechecks;
+}
+
+// Covers the unanswered requests. Without any, it covers whatever an interrupted delivery may have
+// sent, which began at the same event.
+void plan_recheck(Work& work, const KeyCopier& copier, shard::Scan& scan, bool all_keys) {
+  const std::vector<shard::Event> sent = std::exchange(work.unanswered, {});
+  if (!has_rechecks(work, copier)) return;
+  const store::Delivery& delivery = work.delivery;
+  const shard::FeedCursor& through = delivery.receipt.through;
+  const Duration delay = recheck_delay(work);
+  add_recheck(scan.rechecks,
+              {work.c.now() + delay, sent,
+               delivery.changes.empty() ? through : cursor_before(delivery.changes.front()),
+               through.serial + (2 * uint64_t{shard::kMaxEvents}), all_keys || delivery.missed > 0},
+              delay / 3);
+}
+
+// Works on the oldest recheck. REQUIRES: it is due.
+Status go_on_rechecking(Work& work, KeyCopier& copier, shard::Scan& scan) {
+  shard::Recheck& recheck = scan.rechecks.front();
+  std::vector<feed::Change> sent;
+  for (const shard::Event& each : recheck.sent)
+    sent.push_back({0, std::make_shared<const shard::Event>(each)});
+  const Progress checked = follow_changes(work, copier, sent, /*rechecks=*/true);
+  recheck.sent.erase(recheck.sent.begin(),
+                     recheck.sent.begin() + static_cast<std::ptrdiff_t>(checked.done));
+  if (!recheck.sent.empty()) return checked.failure;
+  while (recheck.has_range()) {
+    if (!work.has_time()) return {};
+    const shard::ReadConsumers query{work.bucket->name, work.bucket->incarnation, UINT64_MAX,
+                                     work.consumer,     shard::kMaxEvents,        recheck.after};
+    DRUMLIN_ASSIGN(
+        const std::string bytes,
+        router::ask_shard(work.c.router.shards(), copier.shard(), query, work.c.deadline()));
+    DRUMLIN_ASSIGN(auto page, shard::decode_read_consumers_reply(bytes));
+    if (page.code != Code::kOk) return {Code::kUnavailable, "the bucket has changed"};
+    if (page.through.serial <= recheck.after.serial) break;
+    recheck.all_keys = recheck.all_keys || page.missed > 0;
+    std::vector<feed::Change> changes;
+    for (shard::ReadFeedReply::Item& item : page.items)
+      changes.push_back({item.index, std::make_shared<const shard::Event>(std::move(item.event))});
+    const Progress looked = follow_changes(work, copier, changes, /*rechecks=*/true);
+    const bool is_whole = looked.done == changes.size();
+    recheck.after = is_whole ? page.through : cursor_before(changes[looked.done]);
+    DRUMLIN_TRY(looked.failure);
+  }
+  if (recheck.all_keys) {
+    if (scan.after) return {};  // it has passed some keys already
+    scan.is_recheck = true;
+    scan.again = work.c.now();
+  }
+  work.c.runtime.probe("replication.rechecked");
+  scan.rechecks.erase(scan.rechecks.begin());
+  return {};
 }
 
 void begin_scan_if_due(const Work& work, shard::Scan& scan) {
@@ -83,7 +174,7 @@ Status go_on_scanning(Work& work, KeyCopier& copier, shard::Scan& scan) {
             copier.shard(), shard::ScanKeys{work.bucket->incarnation, remote, *scan.after, limit}));
     std::vector<KeyCopier::Task> tasks;
     for (const std::string& key : page.keys)
-      tasks.push_back({key, care});
+      tasks.push_back({.key = key, .care = care, .rechecks = scan.is_recheck});
     const Progress looked = look_at(work, copier, tasks);
     if (looked.done > 0) scan.after = page.keys[looked.done - 1];
     DRUMLIN_TRY(looked.failure);
@@ -92,6 +183,7 @@ Status go_on_scanning(Work& work, KeyCopier& copier, shard::Scan& scan) {
     scan.ended = work.c.now();
     scan.resync = resync;
     scan.takeovers = work.takeovers;
+    scan.is_recheck = false;
   }
   return {};
 }
@@ -113,12 +205,27 @@ Progress replicate(Work& work) {
     return {0, outdated, scan};
   }
   KeyCopier copier(work, *rules, scan);
+  if (std::exchange(scan.interrupted, false))
+    plan_recheck(work, copier, scan, scan.after.has_value());
+  // The requests of the former primary may be late too, and their keys are not known here.
+  if (has_rechecks(work, copier) &&
+      std::exchange(scan.site_epoch, work.delivery.site_epoch) != work.delivery.site_epoch) {
+    plan_recheck(work, copier, scan, /*all_keys=*/true);
+  }
+  const auto scan_and_recheck = [&]() -> Status {
+    Status done =
+        scan.has_due_recheck(work.c.now()) ? go_on_rechecking(work, copier, scan) : Status();
+    if (done.ok()) done = go_on_scanning(work, copier, scan);
+    if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/true);
+    return done;
+  };
   // Each goes first in every other round, so that neither starves.
-  const bool scans_first = scan.after && work.delivery.receipt.lease % 2 == 0;
   Progress out;
-  if (scans_first) out.failure = go_on_scanning(work, copier, scan);
-  if (out.failure.ok()) out = follow_changes(work, copier);
-  if (out.failure.ok()) out.failure = go_on_scanning(work, copier, scan);
+  if (work.delivery.receipt.lease % 2 == 0) out.failure = scan_and_recheck();
+  if (out.failure.ok())
+    out = follow_changes(work, copier, work.delivery.changes, /*rechecks=*/false);
+  if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/false);
+  if (out.failure.ok()) out.failure = scan_and_recheck();
   if (scan.failed > 0 && scan.again == WallTime())
     scan.again = work.c.now() + std::max<Duration>(work.c.settings.day / 24, 1s);
   if (!out.failure.ok()) {

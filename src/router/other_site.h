@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/blob.h"
 #include "bodies/keys/piece_key.h"
@@ -10,6 +11,17 @@
 #include "shard/tiers/types.h"
 
 namespace drumlin::router {
+
+struct RemoteRecords {
+  struct Each {
+    std::string key;
+    std::string value;  // an encoded shard::Remote
+    uint64_t version = 0;
+    void fields(auto& a) { a(key, value, version); }
+  };
+  std::vector<Each> each;
+  void fields(auto& a) { a(each); }
+};
 
 // All calls yield. kUnavailable: there is such a site, and it does not answer.
 class OtherSite {
@@ -25,6 +37,8 @@ class OtherSite {
   // Its answer to that query of a shard. Empty if there is no other site.
   virtual Result<shard::NamedTierObjects> find_tier_objects(uint32_t shard,
                                                             const shard::FindTierObjects& find) = 0;
+  // At a standby: the present records of the primary's tiers.
+  virtual Result<RemoteRecords> tiers_of_primary() = 0;
 };
 
 }  // namespace drumlin::router

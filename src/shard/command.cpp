@@ -378,6 +378,12 @@ bool takes_space(std::string_view encoded) {
     const auto command = decode_command(encoded);
     return !command.ok() || get<PutIf>(command->payload).bucket != kRemotesBucket;
   }
+  // A full primary must not keep the former one from following it.
+  if (kind == kKindOf<ResendEvent>) {
+    const auto command = decode_command(encoded);
+    return !command.ok() ||
+           !get<ResendEvent>(command->payload).consumer.starts_with(kReplicationConsumer);
+  }
   if (kind == kKindOf<SetTags>) {
     const auto command = decode_command(encoded);
     return !command.ok() || !get<SetTags>(command->payload).tags.empty();

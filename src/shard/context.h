@@ -100,7 +100,8 @@ class Context {
   std::vector<PreparedAt> participants;  // of that transaction, if it commits
   // Versions whose shared parts have become their own: see move_unshared_parts().
   std::vector<SharedBody::Waiting> unshared;
-  Duration late{};  // from the date of that transaction to this entry's
+  uint32_t events = 0;  // that the entry has written so far
+  Duration late{};      // from the date of that transaction to this entry's
 
  private:
   BucketRows& buckets_;

@@ -12,7 +12,7 @@ void leave_out_newer_fields(shard::ChangeSite& change) {
   change.other.reset();
   if (change.report) change.report->verification.unreadable = {};
   if (!change.record) return;
-  change.record->owner = change.record->takeovers = 0;
+  change.record->owner = change.record->takeovers = change.record->pairings = 0;
   change.record->partner_fenced = false;
 }
 

@@ -146,6 +146,11 @@ class Follower {
                 "--discard-lost"};
       }
       kept_ = site_.cut;
+    } else {
+      // Only a site that takes this one as its standby is told of its keys.
+      DRUMLIN_TRY(ask(request_of(/*has_data=*/true, /*refills=*/true, /*dry_run=*/true)).status());
+      Link successor(c_, with_link());
+      DRUMLIN_TRY(report_lost_keys(c_, site_, successor));
     }
     return enrol(/*has_data=*/true, /*refills=*/true);
   }
@@ -163,9 +168,19 @@ class Follower {
     const shard::SiteRecord record = with_link();
     const Duration lag =
         refills ? Duration(0) : figures_of(site_, c_.now()).lag.value_or(Duration(0));
-    return {dry_run,     has_data,         refills, record.epoch,   c_.shards.shards(),
-            site_.level, c_.settings.ring, own_,    record.max_lag, lag,
-            kept_,       site_.record.peer};
+    return {dry_run,
+            has_data,
+            refills,
+            record.epoch,
+            c_.shards.shards(),
+            site_.level,
+            c_.settings.ring,
+            own_,
+            record.max_lag,
+            lag,
+            kept_,
+            site_.record.peer,
+            has_data && !dry_run ? site_.formers : shard::FormerSites()};
   }
 
   Result<Enrolled> ask(const Enrol& request) const {

@@ -1,16 +1,23 @@
 #include "site/lost.h"
 
+#include <map>
+
 #include "base/hash/digest.h"
 #include "base/text/utc.h"
+#include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
+#include "shard/replication/rules.h"
 #include "shard/site/items.h"
 #include "shard/site/rights.h"
+#include "site/link.h"
 #include "store/version_id.h"
 
 namespace drumlin::site {
 namespace {
 
 constexpr Duration kWriterPoll = 50ms;
+constexpr uint32_t kReportedAtOnce = 128;
+constexpr size_t kQueuedAtOnce = 8;
 
 struct LostCursor {
   uint32_t shard = 0;
@@ -91,7 +98,106 @@ Result<LostCursor> parse_cursor(std::string_view text, uint32_t shards) {
   return Status(Code::kInvalidArgument, "\"after\" must be the \"next\" of the page before");
 }
 
+Result<shard::SitePage> read_lost(const Context& c, const shard::Cut& kept, const LostCursor& at,
+                                  uint32_t limit, Instant deadline) {
+  const shard::ListLost query{kept.shards[at.shard], kept.indexes(), at.after, at.last, limit};
+  for (;;) {
+    DRUMLIN_ASSIGN(auto page, c.ask<shard::SitePage>(at.shard, query));
+    if (!page.waiting && page.state != shard::SitePage::State::kNotPrimary) return page;
+    if (c.runtime.clock().now() >= deadline)
+      return Status(Code::kUnavailable, "the last writes of this site have not ended yet");
+    DRUMLIN_TRY(c.runtime.sleep_for(kWriterPoll));
+  }
+}
+
+// Adds what bucket replication needs to know of a lost change of a version.
+Status add_lost_event(const shard::SiteItem& item, const shard::VersionName& name,
+                      const shard::Cut::Shard& kept, std::vector<shard::Event>& out) {
+  using What = shard::Event::What;
+  shard::Event event;
+  event.what = What::kVersionDeleted;
+  event.key = name.key;
+  event.time = item.time;
+  event.named.emplace().id = name.id;
+  if (item.value) {
+    DRUMLIN_ASSIGN(const auto version, shard::VersionItem::decode(*item.value, name.id));
+    const shard::ObjectRecord& object = version.kept.object;
+    const bool is_unchanged = !item.fresh && object.version <= kept.settled;
+    if (is_unchanged || shard::is_replica(object.attributes)) return {};
+    event.what = version.kept.marker ? What::kDeleted : item.fresh ? What::kWritten : What::kTagged;
+    event.etag = object.attributes.etag;
+    event.size = object.size;
+  }
+  out.push_back(std::move(event));
+  return {};
+}
+
+// The consumers of the bucket that replicate it.
+Result<std::vector<std::string>> destinations_of(const Context& c, const GiveUpChanges& changes) {
+  const shard::ReadConsumers query{changes.bucket, changes.incarnation, UINT64_MAX};
+  DRUMLIN_ASSIGN(const auto all, c.ask<shard::ReadConsumersReply>(changes.shard, query));
+  std::vector<std::string> out;
+  for (const auto& each : all.consumers) {
+    if (each.consumer.name.starts_with(shard::kReplicationConsumer))
+      out.push_back(each.consumer.name);
+  }
+  return out;
+}
+
+Status report_page(uint32_t number, const shard::SitePage& page, const shard::Cut::Shard& kept,
+                   Link& successor) {
+  std::map<uint64_t, GiveUpChanges> by_bucket;
+  for (const shard::SiteItem& item : page.items) {
+    if (shard::kind_of_item(item.name) != shard::ItemKind::kVersion) continue;
+    const shard::VersionName name = shard::VersionName::parse(item.name);
+    if (item.bucket.empty() || shard::is_namespace(item.bucket)) continue;
+    GiveUpChanges& request =
+        by_bucket
+            .try_emplace(name.incarnation, GiveUpChanges{number, item.bucket, name.incarnation, {}})
+            .first->second;
+    DRUMLIN_TRY(add_lost_event(item, name, kept, request.changes));
+    if (request.changes.size() < kReportedAtOnce) continue;
+    DRUMLIN_TRY(successor.ask(request).status());
+    request.changes.clear();
+  }
+  for (const auto& [incarnation, request] : by_bucket) {
+    if (!request.changes.empty()) DRUMLIN_TRY(successor.ask(request).status());
+  }
+  return {};
+}
+
 }  // namespace
+
+Status report_lost_keys(const Context& c, const shard::SiteView& site, Link& successor) {
+  const shard::Cut& kept = site.cut;
+  if (kept.shards.size() != c.shards.shards()) return {};
+  DRUMLIN_TRY(c.settle(site));
+  const Status told = c.each_shard([&](uint32_t number) -> Status {
+    for (LostCursor at{number, 0, {}};;) {
+      DRUMLIN_ASSIGN(const auto page, read_lost(c, kept, at, kReportedAtOnce, c.deadline()));
+      DRUMLIN_TRY(report_page(number, page, kept.shards[number], successor));
+      if (!page.more) return {};
+      at = {number, page.through.index, page.last};
+    }
+  });
+  // An earlier release does not know the request, or its key. The enrolment checks the key again.
+  return told.is(Code::kUnsupported) || told.is(Code::kPermissionDenied) ? Status() : told;
+}
+
+Status queue_lost_keys(const Context& c, const GiveUpChanges& request) {
+  DRUMLIN_ASSIGN(const auto consumers, destinations_of(c, request));
+  for (const std::string& consumer : consumers) {
+    const auto queue = [&](size_t i) {
+      const shard::ResendEvent resend{request.bucket, request.incarnation, consumer,
+                                      request.changes[i]};
+      const Status queued = c.write(request.shard, resend).status();
+      return queued.is(Code::kNotFound) ? Status() : queued;  // the rule was removed meanwhile
+    };
+    DRUMLIN_TRY(first_failure(
+        results_of(c.runtime, "lost keys", request.changes.size(), kQueuedAtOnce, queue)));
+  }
+  return {};
+}
 
 Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& site,
                                       std::string_view after, uint32_t limit) {
@@ -107,14 +213,7 @@ Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& s
   const Instant deadline = c.deadline();
   while (at.shard < kept.shards.size() && changes.size() < limit) {
     const shard::Cut::Shard& of_shard = kept.shards[at.shard];
-    const shard::ListLost query{of_shard, kept.indexes(), at.after, at.last, limit};
-    DRUMLIN_ASSIGN(const auto page, c.ask<shard::SitePage>(at.shard, query));
-    if (page.waiting || page.state == shard::SitePage::State::kNotPrimary) {
-      if (c.runtime.clock().now() >= deadline)
-        return Status(Code::kUnavailable, "the last writes of this site have not ended yet");
-      DRUMLIN_TRY(c.runtime.sleep_for(kWriterPoll));
-      continue;
-    }
+    DRUMLIN_ASSIGN(const auto page, read_lost(c, kept, at, limit, deadline));
     complete = complete && page.state != shard::SitePage::State::kGap;
     for (const shard::SiteItem& item : page.items) {
       DRUMLIN_TRY(add_changes_of_rights(item, at.revocations, changes));

@@ -138,4 +138,9 @@ Result<shard::NamedTierObjects> PartnerClient::find_tier_objects(
                     "). If it is gone for good, run `drumlin admin site detach`");
 }
 
+Result<router::RemoteRecords> PartnerClient::tiers_of_primary() {
+  const shard::SiteRecord& record = c_.gate.known().record;
+  return link_to(record)->ask(GetTiers{record.epoch}, kShortRequestTime);
+}
+
 }  // namespace drumlin::site

@@ -20,6 +20,7 @@ class PartnerClient final : public router::OtherSite {
   Result<std::optional<router::TierCensus>> standby_in_tier(const std::string& tier) override;
   Result<shard::NamedTierObjects> find_tier_objects(uint32_t shard,
                                                     const shard::FindTierObjects& find) override;
+  Result<router::RemoteRecords> tiers_of_primary() override;
 
  private:
   // Rows lead only from versions to bodies, so the way back takes a scan of the shard. A lost drive

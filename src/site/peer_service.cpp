@@ -8,6 +8,7 @@
 #include "router/tier_census.h"
 #include "site/greetings.h"
 #include "site/link.h"
+#include "site/lost.h"
 #include "site/roles.h"
 
 namespace drumlin::site {
@@ -163,6 +164,18 @@ class PeerService {
     return router::take_census(c_.runtime, c_.shards, request.tier, c_.deadline());
   }
 
+  Result<Nothing> on(const GiveUpChanges& request) const {
+    DRUMLIN_TRY(check_shard(request.shard));
+    DRUMLIN_TRY(queue_lost_keys(c_, request));
+    return Nothing{};
+  }
+
+  Result<router::RemoteRecords> on(const GetTiers& request) const {
+    DRUMLIN_ASSIGN(const shard::SiteView site, c_.gate.read(c_.deadline()));
+    DRUMLIN_TRY(check_is_primary(site.record, request.epoch));
+    return c_.settings.read_tiers();
+  }
+
   // The shard checks role and epoch.
   template <typename Query>
   Result<std::string> on(const AskShard<Query>& request) const {
@@ -240,7 +253,8 @@ std::string_view change_of_roles(const Request& request) {
 // Returns the key that the request is signed with.
 Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   const Status stranger(Code::kPermissionDenied, "the request is not signed by the other site");
-  if (envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Enrol>))) {
+  if (envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Enrol>)) ||
+      envelope.request.starts_with(static_cast<char>(Request::kIndexOf<GiveUpChanges>))) {
     for (const std::string& secret : c.settings.root_secrets) {
       std::string key = link_key(secret, envelope.pair);
       if (envelope.is_signed_with(key)) return key;

@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "base/one_of.h"
+#include "router/other_site.h"
 #include "router/tier_census.h"
+#include "shard/feed/types.h"
 #include "shard/site/types.h"
 #include "shard/tiers/types.h"
 #include "shard/txn/codec.h"
@@ -27,22 +29,33 @@ struct Nothing {
   void fields(auto& /*a*/) {}
 };
 
+// How a pair has ended: a FormerSite without its key.
+struct Parting {
+  std::string pair;
+  uint64_t epoch = 0;
+  uint64_t pairings = 0;
+  bool superseded = false;
+  bool operator==(const Parting&) const = default;
+  void fields(auto& a) { a(pair, epoch, pairings, superseded); }
+};
+
 // What a site says about itself to another that it is, or was, paired with.
 struct Standing {
   // What the receiver is to the sender.
   enum class Relation : uint8_t { kPartner, kSuperseded, kDetached };
   std::string cluster;                             // its id
-  shard::SiteRole role = shard::SiteRole::kAlone;  // these three: as in SiteRecord
+  shard::SiteRole role = shard::SiteRole::kAlone;  // these four: as in SiteRecord
   uint64_t epoch = 0;
   uint64_t owner = 0;
+  uint64_t pairings = 0;
   Relation relation = Relation::kPartner;
-  uint64_t parted_at = 0;           // unless it is the partner: as FormerSite::epoch
-  shard::Cut kept = {};             // the same
-  shard::FormerSites formers = {};  // only for its standby
+  std::vector<Parting> partings = {};  // all that it knows
+  shard::Cut kept = {};                // with kSuperseded: as FormerSite::kept
+  shard::FormerSites formers = {};     // only for its standby
   shard::Unreadable unreadable = {};
   bool operator==(const Standing&) const = default;
   void fields(auto& a) {
-    a(cluster, role, epoch, owner, relation, parted_at, kept, formers, unreadable);
+    a(cluster, role, epoch, owner, pairings, relation, partings, kept, formers, unreadable);
   }
 };
 constexpr bool is_valid(Standing::Relation relation) {
@@ -62,12 +75,14 @@ struct Enrolled {
   shard::Cut kept;  // at its promotion, unless it has had a standby since
   // For a sender that compares its data anew: where the logs of the shards end.
   std::vector<shard::LogMark> horizons = {};
-  uint64_t owner = 0;  // these two: as in Standing
+  uint64_t owner = 0;  // these three: as in Standing
   shard::FormerSites formers = {};
+  uint64_t pairings = 0;
   void fields(auto& a) {
     a(epoch, kept, horizons);
     a.added(1, owner);
     a.added(2, formers);
+    a.added(3, pairings);
   }
 };
 // Makes the receiver the primary of the sender. kFailedPrecondition says why it cannot be.
@@ -86,9 +101,11 @@ struct Enrol {
   // Of a former primary that gives up nothing: the cut that the receiver must still have.
   std::optional<shard::Cut> kept = {};
   std::vector<std::string> partner = {};  // the URLs that the sender has stored for its pair
+  shard::FormerSites formers = {};        // of a sender with data
   void fields(auto& a) {
     a(dry_run, has_data, refills, epoch, shards, level, ring, own, max_lag, lag, kept);
     a.added(1, partner);
+    a.added(2, formers);
   }
 };
 
@@ -130,8 +147,12 @@ struct NextCut {
 struct Freeze {
   using Answer = OfferedCut;
   uint64_t epoch = 0;
-  uint64_t attempt = 0;  // rises
-  void fields(auto& a) { a(epoch, attempt); }
+  uint64_t attempt = 0;   // rises
+  uint64_t pairings = 0;  // as in SiteRecord
+  void fields(auto& a) {
+    a(epoch, attempt);
+    a.added(1, pairings);
+  }
 };
 inline constexpr Duration kFrozenFor = 15s;
 
@@ -197,11 +218,29 @@ struct CountTier {
   void fields(auto& a) { a(tier, since); }
 };
 
+// From a former primary that is about to give these changes up. It may have replicated them, so the
+// receiver checks their keys at the bucket's destinations. Signed like Enrol.
+struct GiveUpChanges {
+  using Answer = Nothing;
+  uint32_t shard = 0;
+  std::string bucket;
+  uint64_t incarnation = 0;
+  std::vector<shard::Event> changes;
+  void fields(auto& a) { a(shard, bucket, incarnation, changes); }
+};
+
+// From a standby without a complete copy, which cannot read its own.
+struct GetTiers {
+  using Answer = router::RemoteRecords;
+  uint64_t epoch = 0;
+  void fields(auto& a) { a(epoch); }
+};
+
 // The index is the kind on the wire: append only.
-using Request =
-    OneOf<Enrol, Ping, GetReport, NextCut, Freeze, Yield, FencePeer, Withdraw,
-          AskShard<shard::ReadSiteFeed>, AskShard<shard::CompareItems>, AskShard<shard::FetchBody>,
-          ReadChunk, Greet, ReadPlace, CountTier, AskShard<shard::FindTierObjects>>;
+using Request = OneOf<Enrol, Ping, GetReport, NextCut, Freeze, Yield, FencePeer, Withdraw,
+                      AskShard<shard::ReadSiteFeed>, AskShard<shard::CompareItems>,
+                      AskShard<shard::FetchBody>, ReadChunk, Greet, ReadPlace, CountTier,
+                      AskShard<shard::FindTierObjects>, GiveUpChanges, GetTiers>;
 
 struct Envelope {
   std::string pair;

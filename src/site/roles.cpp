@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -60,13 +61,17 @@ shard::Cut cut_with_time(const SiteView& site) {
   return cut;
 }
 
-// A site that is alone and has a partner was promoted.
+// Whether its partner is the primary that it has superseded.
+bool is_promoted(const SiteRecord& record) {
+  return record.role == SiteRole::kAlone && !record.key.empty();
+}
+
 FormerSite partner_as_former(const SiteView& site) {
   const SiteRecord& record = site.record;
-  const bool superseded = record.role == SiteRole::kAlone;
-  return {record.pair,          record.key, record.peer,
-          record.epoch,         superseded, superseded ? cut_with_time(site) : shard::Cut(),
-          record.partner_fenced};
+  const bool superseded = is_promoted(record);
+  return {record.pair,           record.key,     record.peer,
+          record.epoch,          superseded,     superseded ? cut_with_time(site) : shard::Cut(),
+          record.partner_fenced, record.pairings};
 }
 
 void forget_pair(FormerSites& formers, const std::string& pair) {
@@ -110,15 +115,18 @@ OptionalChange follow_primary(const SiteView& site, const std::string& pair,
     return std::nullopt;
   }
   ChangeSite change;
-  if (other.owner != record.owner) change.record.emplace(record).owner = other.owner;
+  if (other.owner != record.owner || other.pairings != record.pairings) {
+    change.record.emplace(record).owner = other.owner;
+    change.record->pairings = other.pairings;
+  }
   FormerSites formers = inherit(site.formers, other.formers, pair);
   if (formers != site.formers) change.formers = std::move(formers);
   return change.record || change.formers ? OptionalChange(std::move(change)) : std::nullopt;
 }
 
-ChangeSite leave_history(const SiteView& site, const std::string& pair, uint64_t new_owner) {
+ChangeSite leave_history(const SiteView& site, uint64_t new_owner) {
   ChangeSite change{.record = site.record, .report = site.report};
-  if (is_partner(site.record, pair)) {
+  if (is_promoted(site.record)) {
     change.record = with_role(site, SiteRole::kAlone);
     change.record->key.clear();
     change.report->problem =
@@ -155,11 +163,16 @@ OptionalChange note_fence(const SiteView& site, const std::string& pair, bool fe
   return change;
 }
 
-// Whether the pair was formed again after the parting that `parted` tells of. That site has started
-// from an older directory, or has its knowledge from a primary that has detached it since.
-bool is_outdated(const Standing& parted, const Standing& other) {
-  return parted.relation != Relation::kPartner && other.relation == Relation::kPartner &&
-         other.role == SiteRole::kPrimary && other.epoch >= parted.parted_at;
+// Whether `site` descends from the promotion of a standby that `other` knows to be detached. Pair
+// names are inherited and used again, so only epoch and count identify one pairing. The standby's
+// count is the lower one if it has missed the answer to its enrolment.
+bool was_set_apart(const Standing& site, const Standing& other) {
+  return std::ranges::any_of(site.partings, [&](const Parting& promotion) {
+    return promotion.superseded && std::ranges::any_of(other.partings, [&](const Parting& end) {
+             return !end.superseded && end.pair == promotion.pair &&
+                    end.epoch + 1 == promotion.epoch && end.pairings >= promotion.pairings;
+           });
+  });
 }
 
 }  // namespace
@@ -248,6 +261,7 @@ ChangeSite become_standby(const SiteView& site, SiteRecord record, const Enrol& 
   record.step = SiteStep::kNone;
   record.epoch = primary.epoch;
   record.owner = primary.owner;
+  record.pairings = primary.pairings;
   record.partner_fenced = false;
   record.failure.clear();
   ChangeSite change{.record = std::move(record), .report = site.report, .contact = true};
@@ -354,13 +368,15 @@ Status check_takes_standby(const SiteView& site, const std::string& pair) {
 
 Status check_enrolment(const SiteView& site, const std::string& pair, const Enrol& request) {
   const SiteRecord& record = site.record;
-  const bool is_present = record.pair == pair;
+  // Both members of an inherited pair have its name. Neither may take the place of the other, which
+  // this site would then stop calling.
+  const auto is_other_member = [&](const std::vector<std::string>& known) {
+    return std::ranges::find_first_of(request.partner, known) != request.partner.end();
+  };
+  const bool is_present = record.pair == pair && !is_other_member(record.peer);
   const FormerSite* const former = find_former(site, pair);
-  // Both members of an inherited pair have its name. The successor must not take the place of the
-  // former primary, which this site would then stop calling.
   const bool is_former_primary =
-      former != nullptr && former->superseded &&
-      std::ranges::find_first_of(request.partner, former->peer) == request.partner.end();
+      former != nullptr && former->superseded && !is_other_member(former->peer);
   const bool known = is_present || is_former_primary;
   if (request.has_data && !known) {
     return refuse(
@@ -392,6 +408,7 @@ Status check_enrolment(const SiteView& site, const std::string& pair, const Enro
 Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair) {
   const SiteRecord& record = site.record;
   Enrolled out{std::max<uint64_t>(record.epoch, 1), {}, {}, record.owner, site.formers};
+  out.pairings = record.pairings + (record.role == SiteRole::kPrimary ? 0 : 1);
   if (record.pair == pair) {
     if (record.role == SiteRole::kAlone) out.kept = site.cut;
     return out;
@@ -405,10 +422,12 @@ ChangeSite accept_standby(const SiteView& site, const std::string& pair, const s
                           const Enrol& request) {
   DRUMLIN_CHECK_OK(check_takes_standby(site, pair));
   Enrolled answer = answer_to_enrolment(site, pair);
-  forget_pair(answer.formers, pair);
+  // A former primary may have had standbys since, of which only it knows.
+  FormerSites theirs = request.formers;
+  std::erase_if(theirs.each, [](const FormerSite& each) { return each.superseded; });
   ChangeSite change{.record = with_role(site, SiteRole::kPrimary),
                     .contact = true,
-                    .formers = std::move(answer.formers)};
+                    .formers = inherit(theirs, std::move(answer.formers), pair)};
   SiteRecord& record = *change.record;
   if (request.refills || site.record.role != SiteRole::kPrimary) {
     change.moment = shard::SiteMoment{.serial = site.moment.serial};
@@ -423,6 +442,7 @@ ChangeSite accept_standby(const SiteView& site, const std::string& pair, const s
   if (request.has_data && request.refills && !was_fenced) ++record.takeovers;
   record.partner_fenced = request.has_data && request.refills;
   record.epoch = answer.epoch;
+  record.pairings = answer.pairings;
   record.pair = pair;
   record.key = key;
   if (former != nullptr) record.peer = former->peer;
@@ -436,6 +456,9 @@ Result<OptionalChange> freeze(const SiteView& site, const Freeze& request) {
   DRUMLIN_TRY(check_is_primary(site.record, request.epoch));
   if (site.record.role == SiteRole::kFrozen && site.record.attempt == request.attempt)
     return OptionalChange();
+  // The next primary must know all former sites. A greeting tells it of them.
+  if (request.pairings != site.record.pairings)
+    return refuse("the standby has missed the answer to `site follow`: try again in a few seconds");
   if (request.attempt <= site.record.attempt)
     return refuse("it has waited too long for the standby, and takes writes again");
   ChangeSite change{.record = with_role(site, SiteRole::kFrozen, SiteStep::kSwitching)};
@@ -523,7 +546,11 @@ const FormerSite* find_former(const SiteView& site, const std::string& pair) {
 
 Standing standing_of(const SiteView& site, const std::string& pair, const std::string& cluster) {
   const SiteRecord& record = site.record;
-  Standing out{cluster, record.role, record.epoch, record.owner};
+  Standing out{cluster, record.role, record.epoch, record.owner, record.pairings};
+  for (const FormerSite& each : site.formers.each)
+    out.partings.push_back({each.pair, each.epoch, each.pairings, each.superseded});
+  if (is_promoted(record))
+    out.partings.push_back({record.pair, record.epoch, record.pairings, true});
   const FormerSite* const former = find_former(site, pair);
   DRUMLIN_CHECK(former != nullptr || is_partner(record, pair));
   if (former == nullptr && record.role != SiteRole::kAlone) {
@@ -532,7 +559,6 @@ Standing standing_of(const SiteView& site, const std::string& pair, const std::s
   }
   FormerSite parted = former != nullptr ? *former : partner_as_former(site);
   out.relation = parted.superseded ? Relation::kSuperseded : Relation::kDetached;
-  out.parted_at = parted.epoch;
   out.kept = std::move(parted.kept);
   return out;
 }
@@ -544,16 +570,14 @@ OptionalChange react(const SiteView& site, const std::string& pair, const std::s
   // A frozen site decides at the first greeting after its step.
   if (!takes_writes(record.role) || other.owner != record.owner) return std::nullopt;
   const Standing own = standing_of(site, pair, cluster);
-  if (is_outdated(other, own)) return std::nullopt;
-  if (is_outdated(own, other)) return yield_to(site, pair, other);
-  if (other.relation == Relation::kDetached && record.epoch >= other.parted_at)
-    return leave_history(site, pair, new_owner);
-  // It leaves when it reads this site's standing.
-  if (own.relation == Relation::kDetached && other.epoch >= own.parted_at) return std::nullopt;
+  // The one that was set apart leaves when it reads the other's standing.
+  if (const bool leaves = was_set_apart(own, other); leaves != was_set_apart(other, own))
+    return leaves ? OptionalChange(leave_history(site, new_owner)) : std::nullopt;
   // Two promotions from one epoch give equal ones. Either site will do, if both agree.
   const bool is_later =
       other.epoch > record.epoch ||
-      (other.epoch == record.epoch && takes_writes(other.role) && other.cluster > cluster);
+      (other.epoch == record.epoch && takes_writes(other.role) &&
+       std::tie(other.pairings, other.cluster) > std::tie(own.pairings, own.cluster));
   // A later standby alone is no reason: it waits for an operator, and this site is all that serves.
   if (is_later && (takes_writes(other.role) || other.relation == Relation::kSuperseded))
     return yield_to(site, pair, other);

@@ -92,7 +92,7 @@ Result<std::optional<std::string>> ShardCopier::compare_page(const std::string& 
   const uint32_t limit = s_.c.runtime.buggify("site.small_pages", kComparedAtOnce, 1U, 4U);
   DRUMLIN_ASSIGN(const auto ours,
                  s_.c.ask<shard::ItemList>(shard_, shard::ListItems{after, limit}));
-  shard::CompareItems request{{}, after, ours.last, {}, {}, page_bytes()};
+  shard::CompareItems request{{}, after, ours.last, {}, {}, page_bytes(), !verifies};
   Page page;
   shard::SitePage& theirs = page.content;
   theirs.differs = true;
@@ -122,6 +122,8 @@ Result<std::optional<std::string>> ShardCopier::compare_page(const std::string& 
     if (theirs.matched[i] == 0 && !sent.contains(name))
       theirs.items.push_back({name, std::nullopt, s_.c.now()});
   }
+  for (SiteItem& item : theirs.items)
+    item.announced = theirs.announced;
   std::ranges::reverse(theirs.items);  // an append needs the older version that it extends
   differed_ = !theirs.items.empty();
   const auto goes_on = theirs.more ? std::optional(theirs.last) : std::nullopt;

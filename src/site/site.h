@@ -40,6 +40,7 @@ class LocalReplicas;
 namespace drumlin::router {
 class OtherSite;
 class Router;
+struct RemoteRecords;
 }  // namespace drumlin::router
 namespace drumlin::tls {
 class Context;
@@ -57,6 +58,7 @@ struct Settings {
   std::function<std::string()> cluster_id = {};
   // Asks the nodes of this cluster. Yields.
   std::function<shard::Unreadable()> find_unreadable = {};
+  std::function<Result<router::RemoteRecords>()> read_tiers = {};  // yields
 };
 
 struct Follow {

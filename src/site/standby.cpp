@@ -149,7 +149,8 @@ class Standby {
     const WallTime asked = c_.now();
     const shard::SiteRecord& record = s_.site.record;
     DRUMLIN_ASSIGN(OfferedCut offer,
-                   freezes ? s_.link.ask(Freeze{record.epoch, record.attempt}) : ask_for_cut());
+                   freezes ? s_.link.ask(Freeze{record.epoch, record.attempt, record.pairings})
+                           : ask_for_cut());
     shard::Cut& cut = offer.cut;
     if (!cut.shards.empty()) {
       if (cut.shards.size() != shards_.size())

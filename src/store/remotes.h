@@ -30,6 +30,8 @@ struct RemoteState {
   uint64_t failed = 0;   // versions, or bodies
   std::string error = {};
   std::string remedy = {};  // set with `error`
+  std::string unknown_object =
+      {};  // in this cluster's folder of a tier, if this node has found one
 };
 struct RemoteListing {
   std::vector<RemoteState> each;  // by name

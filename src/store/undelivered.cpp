@@ -15,9 +15,14 @@ std::string change_id_prefix(const shard::BucketRecord& bucket) {
   return fmt::format("{:x}-{:x}-", unix_nanos(bucket.created), bucket.incarnation);
 }
 
-std::string change_id(const shard::BucketRecord& bucket, const Delivery& of, uint64_t serial) {
-  return fmt::format("{}{:02x}-{:012x}{}", change_id_prefix(bucket), of.receipt.partition, serial,
-                     of.site_epoch == 0 ? "" : fmt::format("-{:x}", of.site_epoch));
+std::string change_id(const shard::BucketRecord& bucket, const Delivery& of,
+                      const shard::Event& event) {
+  if (event.origin.version != 0) {
+    return fmt::format("{}{:02x}-{:014x}-{:04x}", change_id_prefix(bucket), of.receipt.partition,
+                       event.origin.version, event.origin.number);
+  }
+  return fmt::format("{}{:02x}-{:012x}{}", change_id_prefix(bucket), of.receipt.partition,
+                     event.serial, of.site_epoch == 0 ? "" : fmt::format("-{:x}", of.site_epoch));
 }
 
 Status keep_undelivered(Store& store, const std::string& key, std::string entry, const Call& call) {

@@ -14,9 +14,9 @@ inline constexpr size_t kUndeliveredPage = 100;
 // After this time a request handles no further entry of its page.
 inline constexpr Duration kUndeliveredPageTime = 1s;
 
-// Names a change among those of all buckets, at both sites. The ids of a partition ascend with
-// `serial`.
-std::string change_id(const shard::BucketRecord& bucket, const Delivery& of, uint64_t serial);
+// Names a change among those of all buckets, at both sites. The ids of a partition ascend.
+std::string change_id(const shard::BucketRecord& bucket, const Delivery& of,
+                      const shard::Event& event);
 // What the ids of this bucket begin with, and those of an earlier bucket of its name do not.
 std::string change_id_prefix(const shard::BucketRecord& bucket);
 

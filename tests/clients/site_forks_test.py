@@ -2,6 +2,7 @@
 gets lost bytes from the other."""
 
 import glob
+import io
 import json
 import os
 import random
@@ -10,9 +11,11 @@ import time
 import typing
 import unittest
 
+import boto3.s3.transfer
 import botocore.exceptions
 
 from with_api import Json, call_api, eventually
+from with_files import await_coding, body_files, is_fragment
 from with_remotes import MIB, Client, keys_in, read, versioned_bucket, wait_for
 from with_sites import WithSites, two_sites
 from world import REGION, World, new_client
@@ -149,6 +152,24 @@ class Writers(WithForks):
         self.start_node(self.first)
         self.await_role(self.first, "fenced")
         self.assertEqual(self.status(self.second)["role"], "primary")
+
+    def test_new_versions_are_above_those_that_a_promotion_has_lost(self) -> None:
+        def write(world: World) -> int:
+            answer = world.s3().put_object(Bucket="data", Key="k")
+            return int(answer["ResponseMetadata"]["HTTPHeaders"]["x-drumlin-version"])
+
+        self.start()
+        self.first.s3().create_bucket(Bucket="data")
+        self.follow(self.second)
+        self.site(self.second, "switch")
+        self.catch_up(self.first)
+        self.sites.link.cut()
+        for _ in range(5):  # each election raises the versions
+            self.second.cluster.stop()
+            self.second.cluster.start()
+            lost = write(self.second)
+        self.site(self.first, "promote")
+        self.assertGreater(write(self.first), lost)
 
     def test_a_fenced_site_keeps_its_shared_port_open(self) -> None:
         self.start(settings={"ports.shared": "true", "node.host": "a"})
@@ -404,6 +425,23 @@ class Bodies(WithForks):
             self.assertTrue({key: read(world.s3(), "data", key) for key in objects} == objects)
         self.site(self.second, "switch")
 
+    def test_a_body_without_any_fragment_comes_from_the_other_site(self) -> None:
+        self.start((3, 1), {"cluster.shards": "4", "timers.reader_patience_ms": "500"})
+        body, directories = content(1, 5 * MIB + 12345), [node.data for node in self.first.nodes]
+        self.first.s3().create_bucket(Bucket="data")
+        self.first.s3().put_object(Bucket="data", Key="coded", Body=body)
+        self.follow(self.second)
+        self.admin(self.first, "coding", "4+2", "--now")
+        wait_for("only fragments are left", lambda: all(map(is_fragment, body_files(*directories))))
+        self.first.cluster.stop()
+        for path in body_files(*directories):
+            path.unlink()
+        self.first.cluster.start()
+        wait_for("all fragments are back", lambda: len(body_files(*directories)) == 6)
+        await_coding(self.first, degraded_bodies=0)
+        self.second.nodes[0].kill()
+        self.assertTrue(read(self.first.s3(), "data", "coded") == body)
+
     def test_no_switch_to_a_site_that_cannot_read_an_object(self) -> None:
         self.start()
         self.first.s3().create_bucket(Bucket="data")
@@ -422,9 +460,9 @@ class Bodies(WithForks):
         wait_for("the switch works", lambda: two_sites.command(self.second.cluster, "switch").returncode == 0)
 
 
-class Tiers(WithForks):
-    def start_with_tier(self) -> None:
-        self.start(settings=TIERS)
+class WithTier(WithForks):
+    def start_with_tier(self, settings: dict[str, str] | None = None) -> None:
+        self.start(settings=settings or TIERS)
         self.server = self.further_cluster()
         self.first.s3().create_bucket(Bucket="data")
         self.add_tier("OLD")
@@ -440,6 +478,8 @@ class Tiers(WithForks):
     def await_stored(self, world: World, tier: str, bodies: int) -> None:
         wait_for(f"{tier} stores {bodies} bodies", lambda: self.remote(world, tier)["tier"]["bodies"] == bodies)
 
+
+class Tiers(WithTier):
     def move_two_objects(self) -> None:
         self.start_with_tier()
         for key in KEYS[:2]:
@@ -481,6 +521,27 @@ class Tiers(WithForks):
             theirs.delete_object(Bucket="old", Key=key)
         wait_for("they are uploaded again", lambda: len(keys_in(theirs, "old")) == 4)
         self.assert_readable(self.first)
+
+    def test_other_bytes_of_the_same_size_are_found_without_a_read(self) -> None:
+        self.move_two_objects()
+        theirs = self.server.s3()
+        changed, copied = (key for key in keys_in(theirs, "old") if key.startswith(self.folder_of(self.first)))
+        # In parts, equal bytes get another ETag.
+        theirs.upload_fileobj(io.BytesIO(read(theirs, "old", copied)), "old", copied,
+                              Config=boto3.s3.transfer.TransferConfig(multipart_threshold=1))
+        theirs.put_object(Bucket="old", Key=changed, Body=b"other" + read(theirs, "old", changed)[5:])
+        wait_for("it is replaced", lambda: changed not in keys_in(theirs, "old"))
+        self.assertIn(copied, keys_in(theirs, "old"))
+        self.assert_readable(self.first)
+
+    def test_another_cluster_in_the_same_folder_is_noticed(self) -> None:
+        self.move_two_objects()
+        self.assertNotIn("tier_folder_shared", self.conditions(self.first))
+        foreign = f"{self.folder_of(self.first)}/3/7.1-00000000000000aa"
+        self.server.s3().put_object(Bucket="old", Key=foreign)
+        wait_for("status tells", lambda: "tier_folder_shared" in self.conditions(self.first))
+        self.server.s3().delete_object(Bucket="old", Key=foreign)
+        wait_for("the notice ends", lambda: "tier_folder_shared" not in self.conditions(self.first))
 
     def test_unused_objects_are_those_that_neither_site_needs(self) -> None:
         self.move_two_objects()

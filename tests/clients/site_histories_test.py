@@ -73,6 +73,8 @@ class Histories(WithForks):
         s3 = world.s3(retries=8)
         for _ in range(4):
             bucket, key = self.draw.choice([REPLICATED, TIERED]), self.draw.choice(KEYS)
+            if self.draw.random() < 0.1:
+                key = f"new-{self.draw.getrandbits(32)}"
             body, choice = content(self.draw.random(), self.draw.choice([100, 100_000])), self.draw.random()
             if key in objects[bucket] and choice < 0.25:
                 s3.delete_object(Bucket=bucket, Key=key)

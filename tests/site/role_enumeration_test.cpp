@@ -33,8 +33,7 @@ bool settle(ThreeClusters& world) {
   return false;
 }
 
-// Whether the promotion of a detached standby, as in a drill, changes another cluster. If its own
-// primary answers late, only a site that is paired can prove the standby's claims outdated.
+// Whether the promotion of a detached standby, as in a drill, changes another cluster.
 bool drill_disturbs(const ThreeClusters& before, size_t standby, bool primary_is_late) {
   ThreeClusters world = before;
   world.command(standby, begin_promotion);
@@ -46,7 +45,6 @@ bool drill_disturbs(const ThreeClusters& before, size_t standby, bool primary_is
   settle(world);
   const auto differs = [&](size_t other) {
     const shard::SiteRecord& was = before.record(other);
-    if (primary_is_late && was.role != shard::SiteRole::kPrimary) return false;
     return world.record(other).role != was.role || world.record(other).owner != was.owner;
   };
   return differs((standby + 1) % kCount) || differs((standby + 2) % kCount);
@@ -75,8 +73,10 @@ std::string judge(ThreeClusters world) {
   };
   if (any_two_writers(can_talk)) return "two owners of the remotes keep taking writes";
   for (size_t each = 0; each < kCount && !world.went_back(); ++each) {
-    if (world.was_detached(each) &&
-        (drill_disturbs(world, each, false) || drill_disturbs(world, each, true)))
+    if (!world.was_detached(each)) continue;
+    // No other site can know what a fenced primary has done, so that one must answer first.
+    const bool others_know = world.primary_of(each).role != shard::SiteRole::kFenced;
+    if (drill_disturbs(world, each, false) || (others_know && drill_disturbs(world, each, true)))
       return "the promotion of the detached " + ThreeClusters::name(each) + " changes another site";
   }
   const bool has_writer = world.takes_writes(0) || world.takes_writes(1) || world.takes_writes(2);
@@ -177,6 +177,19 @@ TEST(RoleEnumeration, OneOwnerTakesWritesAfterAnyCommands) {
 
 TEST(RoleEnumeration, OneOwnerTakesWritesAfterAStartFromAnOlderDirectory) {
   search_roles(4, /*with_copy=*/true);
+}
+
+TEST(RoleEnumeration, ADetachmentEndsWithTheNextEnrolment) {
+  ThreeClusters world;
+  world.detach(0);
+  world.copy_directory(0);
+  world.follow(1, 0, Answer::kArrives);
+  world.command(1, begin_promotion);
+  world.drive(1, Answer::kArrives);
+  world.start_from_copy();
+  ASSERT_TRUE(settle(world));
+  EXPECT_EQ(world.record(0).role, shard::SiteRole::kFenced);
+  EXPECT_EQ(world.record(1).owner, world.record(0).owner);
 }
 
 // Too slow for CI. Run it with --gtest_also_run_disabled_tests.

@@ -50,7 +50,11 @@ bool ThreeClusters::was_detached(size_t cluster) const {
   if (own.role != SiteRole::kStandby) return false;
   const SiteView& primary = site(cluster_at(own.peer));
   const shard::FormerSite* const former = find_former(primary, own.pair);
-  return former != nullptr && !former->superseded && primary.record.role != SiteRole::kFenced;
+  return former != nullptr && !former->superseded;
+}
+
+const shard::SiteRecord& ThreeClusters::primary_of(size_t standby) const {
+  return record(cluster_at(record(standby).peer));
 }
 
 void ThreeClusters::store(size_t cluster, std::optional<ChangeSite> change) {
@@ -90,6 +94,7 @@ void ThreeClusters::follow(size_t cluster, size_t primary, Answer answer) {
   request.has_data = clusters_.at(cluster).has_data;
   request.refills = own.role != SiteRole::kStandby;
   request.own = {name(cluster)};
+  if (request.has_data) request.formers = site(cluster).formers;
   request.partner = own.peer;
   request.epoch = own.epoch;
   if (!request.has_data) {
@@ -143,7 +148,7 @@ void ThreeClusters::follow_cycle(size_t cluster, Answer answer) {
   if (!other || !check_is_primary(record(*other), own.epoch).ok()) return;
   if (own.step != SiteStep::kSwitching)
     return store(cluster, {{.moment = shard::SiteMoment{some_cut().time}, .cut = some_cut()}});
-  auto frozen = freeze(site(*other), {own.epoch, own.attempt});
+  auto frozen = freeze(site(*other), {own.epoch, own.attempt, own.pairings});
   if (!frozen.ok()) return;
   store(*other, std::move(*frozen));
   if (answer == Answer::kArrives) store(cluster, begin_yield(site(cluster)));

@@ -28,8 +28,9 @@ class ThreeClusters {
   std::vector<std::string> pairs_of(size_t cluster) const;
   // Whether it has the other's address with a key that the other accepts.
   bool can_greet(size_t cluster, size_t other) const;
-  // Whether it is a standby whose primary has given it up, and was not fenced.
+  // Whether it is a standby whose primary has given it up.
   bool was_detached(size_t cluster) const;
+  const shard::SiteRecord& primary_of(size_t standby) const;
 
   // Commands of operators. A refusal changes nothing.
   void follow(size_t cluster, size_t primary, Answer answer);

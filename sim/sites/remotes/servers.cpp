@@ -7,8 +7,9 @@
 namespace drumlin::sim {
 namespace {
 
-// A request that is later than a third of a lease may reorder a key, as the manual says.
-constexpr Duration kLatestRequest = 2s;
+constexpr Duration kSlowestAnswer = 2s;
+// With the short simulated day, nodes take a signature to have expired after 15 s.
+constexpr Duration kLatestRequest = 12s;
 
 }  // namespace
 
@@ -43,7 +44,7 @@ void RemoteServers::strike(Fault fault, Duration length) {
 Status RemoteServers::before_request() {
   if (has(Fault::kDown)) return Status(Code::kClosed);
   if (strikes(Fault::kLossy, 6))
-    return runtime_.sleep_for(rng_.duration_between(1ms, kLatestRequest));
+    return runtime_.sleep_for(rng_.duration_between(1ms, kSlowestAnswer));
   if (!has(Fault::kHang)) return {};
   while (has(Fault::kHang))
     DRUMLIN_TRY(runtime_.sleep_for(200ms));
@@ -58,6 +59,14 @@ MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
   if (request.bucket == kTierBucket && !request.body.empty() && request.method == "PUT" &&
       strikes(Fault::kGarbles, 2)) {
     ++request.body.front();
+  }
+  // As behind a proxy that gives up, but has passed the request on.
+  if (writes && request.bucket != kTierBucket && strikes(Fault::kLossy, 12)) {
+    runtime_.spawn("late request",
+                   [this, request, delay = rng_.duration_between(1ms, kLatestRequest)] {
+                     if (runtime_.sleep_for(delay).ok()) s3.apply(request);
+                   });
+    return {504, "upstream timed out"};
   }
   const MockS3::Reply reply = s3.apply(request);
   return strikes(Fault::kLossy, 10) ? MockS3::Reply::error(500, "InternalError") : reply;

@@ -187,6 +187,21 @@ void RemoteWorkload::judge_delete(const Endpoint& from, const std::string& name)
   });
 }
 
+bool RemoteWorkload::awaits_recheck() const {
+  bool out = false;
+  const auto look = [&](const kv::View& view, const shard::Keys& keys) {
+    const auto rows = view.cursor(keys.consumers(0), keys.consumers(UINT64_MAX));
+    for (; rows->valid(); rows->next()) {
+      const auto all = decode_value<shard::ConsumerList>(rows->value(), "consumers").value();
+      for (const shard::Consumer& each : all.each)
+        out = out || !each.scan.rechecks.empty();
+    }
+  };
+  for (uint32_t node = 1; node <= pair_.nodes(roles_.primary); ++node)
+    pair_.each_replica(pair_.api({roles_.primary, node}).host, look);
+  return out;
+}
+
 void RemoteWorkload::await_deliveries(SiteClient& client) const {
   const auto is_done = [](const boost::json::value& each) {
     const boost::json::object& remote = each.as_object();
@@ -199,8 +214,8 @@ void RemoteWorkload::await_deliveries(SiteClient& client) const {
   // A scan that a gap has asked for begins with the next delivery.
   for (int in_a_row = 0; in_a_row < 2; client.runtime().sleep_for(1500ms).ignore()) {
     const boost::json::object all = client.insist(roles_.primary, "GET", "/v1/remotes").json();
-    const bool done =
-        all.at("complete") == true && std::ranges::all_of(all.at("remotes").as_array(), is_done);
+    const bool done = !awaits_recheck() && all.at("complete") == true &&
+                      std::ranges::all_of(all.at("remotes").as_array(), is_done);
     in_a_row = done ? in_a_row + 1 : 0;
   }
 }
@@ -220,7 +235,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
     const std::vector<XmlElement> versions = versions_in(listing);
     pair_.verdict().evaluated("remotes");
     const bool is_deleted = versions.empty() || versions.front().name == "DeleteMarker";
-    if (is_deleted && copy != copies.rend() && !copy->etag.empty() && !roles_have_changed_)
+    if (is_deleted && copy != copies.rend() && !copy->etag.empty())
       pair_.verdict().safety("replication", key + " is deleted, but its copy is not");
     for (const XmlElement& version : versions) {
       if (version.name != "Version") continue;
@@ -241,8 +256,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
     }
   }
   for (const auto& [id, write] : acknowledged_) {
-    if (!roles_have_changed_ && !deleted_.contains(id) &&
-        !servers_.s3.ever_copied.contains(write.bytes))
+    if (!was_promoted_ && !deleted_.contains(id) && !servers_.s3.ever_copied.contains(write.bytes))
       pair_.verdict().safety("replication",
                              fmt::format("{} of {} was never copied", id, write.key));
   }
@@ -272,20 +286,9 @@ void RemoteWorkload::judge_events(std::string_view name,
 }
 
 void RemoteWorkload::judge(SiteClient& client) {
-  // As the manual advises: the old primary may have changed copies that the new one counts on.
-  if (roles_have_changed_) {
-    while (
-        !client.insist(roles_.primary, "PUT", fmt::format("{}?replication-reset", kMirrored)).ok())
-      client.pause(300ms);
-    while (
-        !client.insist(roles_.primary, "GET", fmt::format("{}?replication-reset-status", kMirrored))
-             .says("Completed")) {
-      client.pause(500ms);
-    }
-  }
   await_deliveries(client);
   judge_copies(client);
-  if (roles_have_changed_) return;
+  if (was_promoted_) return;
   judge_events("Kafka", servers_.kafka);
   judge_events("NATS", servers_.nats);
 }

@@ -22,8 +22,8 @@ class RemoteWorkload {
   RemoteWorkload(SitePair& pair, const SiteRoles& roles);
 
   RemoteServers& servers() { return servers_; }
-  // A promotion or a switch was tried. Changes may be lost, and their events.
-  void note_change_of_roles() { roles_have_changed_ = true; }
+  // A promotion was tried. Changes may be lost, and their events.
+  void note_promotion() { was_promoted_ = true; }
 
   // These yield.
   void prepare(SiteClient& client);
@@ -41,6 +41,7 @@ class RemoteWorkload {
     std::string bytes;
   };
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
+  bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
   void judge_copies(SiteClient& client);
   void judge_events(std::string_view name, const RemoteServers::Broker& broker) const;
@@ -52,7 +53,7 @@ class RemoteWorkload {
   uint64_t writes_ = 0;
   std::map<std::string, Write> acknowledged_;  // in "mirrored", by version id
   std::set<std::string> deleted_;              // version ids that a client has tried to delete
-  bool roles_have_changed_ = false;
+  bool was_promoted_ = false;
 };
 
 }  // namespace drumlin::sim

@@ -90,6 +90,20 @@ void site_other_unreadable(const Facts& facts, Findings& out) {
                  "`drumlin admin repair` on its nodes hurries that"});
 }
 
+void tier_folder_shared(const Facts& facts, Findings& out) {
+  for (const store::RemoteState& each : facts.remotes) {
+    if (each.unknown_object.empty()) continue;
+    out.push_back(
+        {"this cluster's folder in the tier " + each.remote.name +
+             " has objects that it does not know, such as " + each.unknown_object,
+         "none; but they may belong to another cluster with the same id, and deleting the "
+         "folder would destroy the objects of both",
+         "never delete a tier's folder. If `drumlin admin status` shows this id at no other "
+         "living cluster, delete what `drumlin admin tier unused " +
+             each.remote.name + "` lists"});
+  }
+}
+
 void site_shares_id(const Facts& facts, Findings& out) {
   const auto is_tier = [](const store::RemoteState& each) {
     return each.remote.kind == shard::Remote::Kind::kTier;
@@ -128,6 +142,7 @@ constexpr Rule kSiteRules[] = {
     {"site_keys_differ", Severity::kWarning, site_keys_differ},
     {"site_other_unreadable", Severity::kWarning, site_other_unreadable},
     {"site_shares_id", Severity::kNotice, site_shares_id},
+    {"tier_folder_shared", Severity::kNotice, tier_folder_shared},
     {"site_filling", Severity::kNotice, site_filling},
     {"site_changing_roles", Severity::kNotice, site_changing_roles},
 };

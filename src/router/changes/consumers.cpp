@@ -192,7 +192,9 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
     if (request.scan_salt) {
       const uint64_t reason =
           shard::scan_reason(bucket, request.consumer, *request.scan_salt + replies[i]->site_epoch);
-      if (progress.consumer.scan.is_due(reason, now)) share.limit = std::max(share.limit, 1U);
+      const shard::Scan& scan = progress.consumer.scan;
+      if (scan.is_due(reason, now) || scan.has_due_recheck(now))
+        share.limit = std::max(share.limit, 1U);
     }
     const bool is_free = progress.free_at <= now || outwaited ||
                          (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);

@@ -60,7 +60,7 @@ DeadLetters::DeadLetters(Runtime& runtime, observe::Observer observer, ShardClie
 
 Status DeadLetters::add(const shard::BucketRecord& bucket, const store::Delivery& delivery,
                         const shard::Consumer& group, shard::Event event, Instant deadline) {
-  const std::string id = store::change_id(bucket, delivery, event.serial);
+  const std::string id = store::change_id(bucket, delivery, event);
   const std::string name = group.name.substr(shard::kGroupConsumer.size());
   event.image.reset();
   event.prepared.clear();

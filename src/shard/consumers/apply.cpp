@@ -4,6 +4,7 @@
 #include <utility>
 #include "base/search.h"
 #include "shard/apply.h"
+#include "shard/feed/apply.h"
 #include "shard/feed/rows.h"
 #include "shard/objects/apply.h"
 #include "shard/time/era_rows.h"
@@ -127,6 +128,10 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
     return reply_of(Code::kFailedPrecondition, Detail::kNone, c.index());
   }
   if (consumer->lease != 0) probe(c.probes, "consumer.lease_expired");
+  if (consumer->lease != 0 && c.state.level >= kRechecks &&
+      consumer->name.starts_with(kReplicationConsumer)) {
+    consumer->scan.interrupted = true;
+  }
   if (terms) DRUMLIN_TRY(begin_attempt(c, lease.incarnation, *terms, *consumer));
   consumer->lease = c.version();
   consumer->turn = c.index();
@@ -160,13 +165,8 @@ Result<Reply> apply(Context& c, const ResendEvent& resend) {
   Event event = resend.event;
   // Trimming and the lag of consumers rely on times that ascend.
   event.resent = Resent{resend.consumer, std::exchange(event.time, c.date())};
-  event.serial = ++row->capture.count;
   event.open = c.locks.oldest();
-  std::string value = encode_value(event);
-  row->feed.bytes += value.size();
-  c.rows.insert(c.keys.event(resend.incarnation, c.index(), 0), std::move(value));
-  c.write_bucket_row(resend.bucket, *row);
-  c.applied.has_events = true;
+  append_event(c, resend.bucket, *row, std::move(event));
   return reply_of(Code::kOk, Detail::kNone, c.index());
 }
 

@@ -11,6 +11,7 @@
 // in order. Only AckFeed moves the cursor: if a lease expires, the events are delivered again.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -63,6 +64,21 @@ struct FeedCursor {
   }
 };
 
+// Requests for some keys have got no answer, and may still take effect after later ones.
+struct Recheck {
+  WallTime due{};                // by then the receiver refuses their signatures
+  std::vector<Event> sent = {};  // what the requests change
+  // If that is not known, or too much: the events after `after` up to the serial number `last`, and
+  // any key if a scan was running.
+  FeedCursor after = {};
+  uint64_t last = 0;
+  bool all_keys = false;
+  bool operator==(const Recheck&) const = default;
+
+  bool has_range() const { return after.serial < last; }
+  void fields(auto& a) { a(due, sent, after, last, all_keys); }
+};
+
 // For a consumer that can do without events: it looks at every key of the partition when its rules
 // change, after a gap in the events, and some time after a failure.
 struct Scan {
@@ -75,15 +91,24 @@ struct Scan {
   std::string failure = {};
   uint64_t copied = 0;  // these two: since the consumer was declared
   uint64_t copied_bytes = 0;
-  uint64_t takeovers = 0;  // SiteRecord's, when the last scan ended
+  uint64_t takeovers = 0;    // SiteRecord's, when the last scan ended
+  bool interrupted = false;  // a lease has expired, and `rechecks` does not cover its work yet
+  std::vector<Recheck> rechecks = {};  // the oldest first
+  bool is_recheck = false;  // the running scan, or else the next, is that of Recheck::all_keys
+  uint64_t site_epoch = 0;  // `rechecks` has covered the requests of the primaries before it
   bool operator==(const Scan&) const = default;
 
+  bool has_due_recheck(WallTime now) const { return !rechecks.empty() && rechecks[0].due <= now; }
   bool is_due(uint64_t present_reason, WallTime now) const {
     return after || reason != present_reason || (again != WallTime() && again <= now);
   }
   void fields(auto& a) {
     a(reason, after, again, ended, resync, failed, failure, copied, copied_bytes);
     a.added(1, takeovers, kFormerSites);
+    a.added(2, interrupted, kRechecks);
+    a.added(3, rechecks, kRechecks);
+    a.added(4, is_recheck, kRechecks);
+    a.added(5, site_epoch, kRechecks);
   }
 };
 
@@ -100,6 +125,13 @@ struct Consumer {
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
   Attempts attempts = {};   // of a group
   Scan scan = {};
+
+  bool needs(const Event& event) const {
+    return event.serial > acked.serial ||
+           std::ranges::any_of(scan.rechecks, [&](const Recheck& each) {
+             return each.after.serial < event.serial && event.serial <= each.last;
+           });
+  }
   void fields(auto& a) {
     a(name, id, acked, lease, leased_until, turn, failures, error, saved);
     a.added(1, attempts, kKeyPrimitives);
@@ -157,7 +189,8 @@ struct ExtendLease {
   void fields(auto& a) { a(incarnation, consumer, id, lease, ms); }
 };
 
-// Records an event that was set aside once more, for this consumer alone. kNotFound.
+// Records an event for this consumer alone: one that was set aside, or for bucket replication one
+// that a former primary has given up. kNotFound.
 struct ResendEvent {
   static constexpr bool kGrows = true;
   static constexpr Locking kLocks = Locking::kNone;

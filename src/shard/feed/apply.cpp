@@ -65,10 +65,18 @@ void add_key_state(const Change& change, Event& event) {
 
 }  // namespace
 
+void append_event(Context& c, const std::string& bucket, BucketRow& row, Event event) {
+  event.serial = row.capture.consumed ? ++row.capture.count : 0;
+  if (c.state.level >= kEventOrigins && c.state.site.role != SiteRole::kStandby)
+    event.origin = {c.version(), c.events};
+  std::string value = encode_value(event);
+  row.feed.bytes += value.size();
+  c.rows.insert(c.keys.event(row.incarnation, c.index(), c.events++), std::move(value));
+  c.write_bucket_row(bucket, row);
+  c.applied.has_events = true;
+}
+
 Status record_events(Context& c) {
-  // Events are numbered from 0 in each entry, so a second call would overwrite them.
-  DRUMLIN_CHECK(!c.applied.has_events || c.applied.changes.empty());
-  uint32_t number = 0;
   for (const Change& change : c.applied.changes) {
     if (change.key.empty()) continue;
     DRUMLIN_ASSIGN(auto row, c.bucket_row(change.bucket));
@@ -102,18 +110,13 @@ Status record_events(Context& c) {
     if (c.state.level >= kEventDetails) add_details(change, event);
     if (c.state.level >= kKeyPrimitives && is_namespace(change.bucket))
       add_key_state(change, event);
-    if (row->capture.consumed) event.serial = ++row->capture.count;
     const auto& image = change.kept ? change.kept : change.after;
     if (row->capture.backed_up && image) {
       event.image = *image;
       event.image->value.clear();  // a backup reads it like any body
       event.extended = change.extended;
     }
-    std::string value = encode_value(event);
-    row->feed.bytes += value.size();
-    c.rows.insert(c.keys.event(change.incarnation, c.index(), number++), std::move(value));
-    c.write_bucket_row(change.bucket, *row);
-    c.applied.has_events = true;
+    append_event(c, change.bucket, *row, std::move(event));
   }
   return {};
 }

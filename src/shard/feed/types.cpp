@@ -23,9 +23,8 @@ WallTime feed_until(std::string_view setting) {
 
 bool is_trimmed(const Event& oldest, const BucketRow& row, const ConsumerList& consumers,
                 const TrimFeed& trim) {
-  const bool awaited =
-      std::any_of(consumers.each.begin(), consumers.each.end(),
-                  [&](const Consumer& each) { return each.acked.serial < oldest.serial; });
+  const bool awaited = std::any_of(consumers.each.begin(), consumers.each.end(),
+                                   [&](const Consumer& each) { return each.needs(oldest); });
   // Without `consumer_bytes` the command was made before the first consumer came.
   if (awaited) return trim.consumer_bytes != 0 && row.feed.bytes > trim.consumer_bytes;
   const bool only_for_consumers = oldest.serial != 0 && !row.feed.records(oldest.time);

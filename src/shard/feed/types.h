@@ -44,6 +44,15 @@ struct Resent {
   void fields(auto& a) { a(consumer, time); }
 };
 
+// Names an event of a shard in all histories (time/eras.h), and at both sites.
+struct EventOrigin {
+  uint64_t version = 0;  // of the entry that has recorded it first; 0: not known
+  uint32_t number = 0;   // among the events of that entry
+  bool early = false;    // a standby has got it before the events of some earlier entries
+  bool operator==(const EventOrigin&) const = default;
+  void fields(auto& a) { a(version, number, early); }
+};
+
 // Stored.
 struct Event {
   enum class What : uint8_t {
@@ -82,6 +91,7 @@ struct Event {
   uint64_t created = 0;
   std::optional<Resent> resent = {};
   std::optional<BodyId> extended = {};  // with `image`: as Change::extended
+  EventOrigin origin = {};
   bool operator==(const Event&) const = default;
   void fields(auto& a) {
     a(what, by, key, version, named, etag, size, time, transaction, before);
@@ -95,6 +105,7 @@ struct Event {
     a.added(8, created, kKeyPrimitives);
     a.added(9, resent, kKeyPrimitives);
     a.added(10, extended, kAppends);
+    a.added(11, origin, kEventOrigins);
   }
 };
 constexpr bool is_valid(Event::What what) {

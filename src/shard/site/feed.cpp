@@ -1,5 +1,6 @@
 #include "shard/site/feed.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/objects/apply.h"
+#include "shard/site/events.h"
 #include "shard/site/items.h"
 #include "shard/site/rights.h"
 #include "shard/txn/codec.h"
@@ -41,7 +43,7 @@ class FeedRecorder {
     feed.newest = c_.index();
     feed.bytes += value.size();
     feed.written += value.size() + body_bytes_;
-    feed.changes += row_.items.size();
+    feed.changes += row_.items.size() - event_count_;
     c_.rows.insert(c_.keys.site_feed(c_.index()), std::move(value));
     return {};
   }
@@ -54,13 +56,18 @@ class FeedRecorder {
 
   // The caller's date may be that of a transaction's commit. Acknowledgements need the later one.
   SiteItem& add_item(std::string name, std::optional<std::string> value) {
-    return row_.items.emplace_back(SiteItem{std::move(name), std::move(value), c_.state.time.date});
+    return row_.items.emplace_back(SiteItem{.name = std::move(name),
+                                            .value = std::move(value),
+                                            .time = c_.state.time.date,
+                                            .announced = c_.state.level >= kEventOrigins});
   }
 
   Status add_row(std::string_view key, const std::string* value) {
     const std::string_view name = key.substr(Keys::kPrefixBytes);
     if (key.starts_with(objects_)) return add_versions_in(key, value, /*present=*/true);
     if (key.starts_with(kept_)) return add_versions_in(key, value, /*present=*/false);
+    if (value != nullptr && key.starts_with(events_))
+      return add_event(Reader(name.substr(1)).u64_be(), *value);
     if (value != nullptr && key.starts_with(parts_)) {
       DRUMLIN_ASSIGN(const Part part, decode_value<Part>(*value, "part"));
       if (part.body != 0) row_.uploaded.push_back(part.body);
@@ -80,6 +87,26 @@ class FeedRecorder {
       }
     }
     return {};
+  }
+
+  Status add_event(uint64_t incarnation, std::string_view value) {
+    DRUMLIN_ASSIGN(Event event, decode_value<Event>(value, "event"));
+    DRUMLIN_ASSIGN(const bool stays_here, is_only_for_backups(incarnation));
+    auto item = stays_here ? std::nullopt : event_item(incarnation, std::move(event));
+    if (!item) return {};
+    row_.items.push_back(std::move(*item));
+    ++event_count_;
+    return {};
+  }
+
+  Result<bool> is_only_for_backups(uint64_t incarnation) const {
+    const auto change = std::ranges::find(c_.applied.changes, incarnation, &Change::incarnation);
+    if (change == c_.applied.changes.end()) return false;
+    DRUMLIN_ASSIGN(const auto row, c_.bucket_row(change->bucket));
+    if (!row || !row->capture.backed_up || row->feed.records(c_.state.time.instant)) return false;
+    DRUMLIN_ASSIGN(const ConsumerList all, read_consumers(c_.rows, c_.keys, incarnation));
+    return std::ranges::all_of(
+        all.each, [](const Consumer& each) { return each.name.starts_with(kBackupConsumer); });
   }
 
   // A row can hold one version before the entry, and another after it.
@@ -147,26 +174,9 @@ class FeedRecorder {
                    read_consumers(c_.rows.below(), c_.keys, incarnation));
     if (std::ranges::equal(now.each, before.each, {}, &Consumer::acked, &Consumer::acked))
       return {};
-    AcksItem acks;
-    for (const Consumer& consumer : now.each) {
-      if (consumer.name.starts_with(kBackupConsumer)) continue;
-      DRUMLIN_ASSIGN(const WallTime time, first_unacknowledged(incarnation, consumer.acked));
-      acks.each.emplace_back(consumer.name, time);
-    }
-    if (!acks.each.empty()) add_item(item_of_row(row), encode_value(acks));
+    DRUMLIN_ASSIGN(auto item, acks_item(c_.rows, c_.keys, c_.state, incarnation, now));
+    if (item) row_.items.push_back(std::move(*item));
     return {};
-  }
-
-  // The time of that event, or of this entry if there is none.
-  Result<WallTime> first_unacknowledged(uint64_t incarnation, const FeedCursor& acked) const {
-    const auto cursor = c_.rows.cursor(c_.keys.event(incarnation, acked.index, 0),
-                                       Keys::after_prefix(c_.keys.events(incarnation)));
-    for (; cursor->valid(); cursor->next()) {
-      DRUMLIN_ASSIGN(const Event event, decode_value<Event>(cursor->value(), "event"));
-      if (event.serial > acked.serial) return event.time;
-    }
-    DRUMLIN_TRY(cursor->status());
-    return c_.state.time.date;
   }
 
   Context& c_;
@@ -174,9 +184,11 @@ class FeedRecorder {
   const std::string kept_ = c_.keys.all_versions();
   const std::string parts_ = c_.keys.all_parts();
   const std::string held_ = c_.keys.all_held();
+  const std::string events_ = c_.keys.all_events();
   std::map<std::string, VersionChange> versions_;  // by name
   SiteFeedRow row_;
   uint64_t body_bytes_ = 0;
+  size_t event_count_ = 0;
 };
 
 // `wanted`: the rows of held bodies, with their buckets' incarnations. Those of recent writes are

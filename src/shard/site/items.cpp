@@ -19,6 +19,7 @@ constexpr char kFirstUsersClass = 0x12;
 constexpr char kRegistryClass = 0x19;
 constexpr char kLastUsersClass = 0x1e;
 constexpr char kObjectClass = 0x20;
+constexpr char kEventClass = 0x28;
 constexpr char kConsumersClass = 0x2a;
 constexpr size_t kNumberBytes = sizeof(uint64_t);
 constexpr size_t kBeforeKey = 1 + kNumberBytes;  // in the name of a version
@@ -184,9 +185,20 @@ ItemKind kind_of_item(std::string_view name) {
   if (of_class >= kFirstUsersClass && of_class <= kLastUsersClass && of_class != kRegistryClass)
     return ItemKind::kUsers;
   if (of_class == kConsumersClass && name.size() == kBeforeKey) return ItemKind::kAcks;
+  if (of_class == kEventClass && name.size() == kBeforeKey + kNumberBytes + sizeof(uint32_t))
+    return ItemKind::kEvent;
   const bool is_version = of_class == kObjectClass && name.size() > kBeforeKey + kAfterKey &&
                           name.find('\0', kBeforeKey) == name.size() - kAfterKey;
   return is_version ? ItemKind::kVersion : ItemKind::kMalformed;
+}
+
+std::string item_of_event(uint64_t incarnation, const EventOrigin& origin) {
+  std::string out(1, kEventClass);
+  Writer writer(out);
+  writer.u64_be(incarnation);
+  writer.u64_be(origin.version);
+  writer.u32_be(origin.number);
+  return out;
 }
 
 VersionName VersionName::parse(std::string_view name) {
@@ -236,7 +248,7 @@ Result<std::optional<ObjectRecord>> body_of_staged(std::string_view row, const S
 Result<std::optional<std::string>> read_item(const kv::View& view, const Keys& keys,
                                              std::string_view name) {
   const ItemKind kind = kind_of_item(name);
-  if (kind == ItemKind::kMalformed || kind == ItemKind::kAcks) return std::optional<std::string>();
+  if (kind == ItemKind::kMalformed || is_for_consumers(kind)) return std::optional<std::string>();
   if (kind == ItemKind::kVersion) {
     const VersionName version = VersionName::parse(name);
     DRUMLIN_ASSIGN(auto found,
@@ -295,6 +307,8 @@ std::string describe_item(std::string_view name, std::string_view bucket) {
       return "a delete that waits for bucket replication";
     case ItemKind::kAcks:
       return "the progress of consumers";
+    case ItemKind::kEvent:
+      return "an event";
     case ItemKind::kMalformed:
       break;
   }

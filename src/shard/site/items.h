@@ -4,7 +4,8 @@
 //   a bucket's row   0x11 | bucket name                                   BucketItem
 //   the catalogue    the row's key from its class on                      the row's value
 //   a removal        the same (replication/types.h)
-//   consumers        0x2a | incarnation u64be                             AcksItem; only in feeds
+//   an event         0x28 | incarnation u64be | its origin                Event; never compared
+//   consumers        0x2a | incarnation u64be                             AcksItem; never compared
 //
 // A version has one name whether it is the present object or not. Items are published in the order
 // of their names: users before buckets' contents, and a bucket's row before its versions.
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "kv/api/kv.h"
+#include "shard/consumers/types.h"
 #include "shard/indexes/types.h"
 #include "shard/objects/versions.h"
 #include "shard/site/types.h"
@@ -30,12 +32,19 @@ enum class ItemKind : uint8_t {
   kBucketRecord,
   kUsers,
   kAcks,
+  kEvent,
   kRemoval
 };
 ItemKind kind_of_item(std::string_view name);
 // The item of a row of the catalogue, a bucket or consumers.
 inline std::string item_of_row(std::string_view key) {
   return std::string(key.substr(Keys::kPrefixBytes));
+}
+
+std::string item_of_event(uint64_t incarnation, const EventOrigin& origin);
+// Whether it tells of a change, and has no value that both sites keep.
+inline bool is_for_consumers(ItemKind kind) {
+  return kind == ItemKind::kAcks || kind == ItemKind::kEvent;
 }
 
 struct VersionName {
@@ -85,7 +94,15 @@ struct BucketItem {
 // For each consumer a time: it has acknowledged all events before that.
 struct AcksItem {
   std::vector<std::pair<std::string, WallTime>> each;
-  void fields(auto& a) { a(each); }
+  // For each of them the same as an EventOrigin::version, which is exact. Empty: not known.
+  std::vector<uint64_t> origins = {};
+  // Scan::rechecks with their consumers, but without ranges, which name entries of one site.
+  std::vector<std::pair<std::string, Recheck>> rechecks = {};
+  void fields(auto& a) {
+    a(each);
+    a.added(1, origins);
+    a.added(2, rechecks);
+  }
 };
 
 // Stored: an item that waits for its cut.
@@ -93,8 +110,14 @@ struct StagedItem {
   std::optional<std::string> value;  // a version names its body at this site
   bool owns_body = false;            // else the published version with that name does
   WallTime time{};
-  bool differs = false;  // see Stage::verifies
-  void fields(auto& a) { a(value, owns_body, time, differs); }
+  bool differs = false;    // see Stage::verifies
+  bool announced = false;  // as in SiteItem, for all changes since the last publication
+  uint64_t fill = 0;       // of an item for consumers: CopyState::fill when it came; 0: not known
+  void fields(auto& a) {
+    a(value, owns_body, time, differs);
+    a.added(1, announced);
+    a.added(2, fill);
+  }
 };
 // Stored: see KeepCopy.
 struct CopiedPart {

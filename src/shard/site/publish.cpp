@@ -1,5 +1,6 @@
 // Publish (types.h): staged items become what clients see, and what is derived from them follows.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/search.h"
@@ -75,9 +76,13 @@ class Publisher {
     const ItemKind kind = kind_of_item(name);
     if (kind == ItemKind::kVersion) return publish_version(VersionName::parse(name), staged);
     if (kind == ItemKind::kBucketRow) return publish_bucket(name.substr(1), staged);
-    if (kind == ItemKind::kAcks) {
+    if (is_for_consumers(kind)) {
+      // A refill may have given up the history that it tells of, and no comparison removes it.
+      if (staged.fill != 0 && staged.fill != c_.state.site.copy.fill) return {};
       DRUMLIN_TRY(announce());
-      return publish_acks(Reader(name.substr(1)).u64_be(), staged);
+      const uint64_t incarnation = Reader(name.substr(1)).u64_be();
+      return kind == ItemKind::kAcks ? publish_acks(incarnation, staged)
+                                     : publish_event(incarnation, staged);
     }
     const std::string row = c_.keys.all() + name;
     staged.value ? c_.rows.put(row, *staged.value) : c_.rows.remove(row);
@@ -125,10 +130,11 @@ class Publisher {
     };
     DRUMLIN_ASSIGN(auto row, c_.bucket_row(bucket));
     const bool followed = row && row->records(c_.state.time.instant);
-    if (followed && quiet_) {
+    // A comparison brings only the events that consumers await.
+    if (followed && (quiet_ || (staged.announced && c_.state.site.copy.compared))) {
       row->feed.since = c_.index();  // so that older cursors get `missed`
       c_.replace_bucket_row(bucket, *row);
-    } else if (followed) {
+    } else if (followed && !staged.announced) {
       const bool versioned = row->versioning != Versioning::kNever;
       if (auto event = announcement(blank(), old, now, versioned))
         events_.push_back(std::move(*event));
@@ -213,20 +219,41 @@ class Publisher {
     return {};
   }
 
+  Status publish_event(uint64_t incarnation, const StagedItem& staged) {
+    DRUMLIN_ASSIGN(const std::string bucket, names_.of(incarnation));
+    DRUMLIN_ASSIGN(auto row, c_.bucket_row(bucket));
+    if (!row || !row->records(c_.state.time.instant)) return {};
+    DRUMLIN_ASSIGN(Event event, decode_value<Event>(staged.value.value_or(""), "event"));
+    append_event(c_, bucket, *row, std::move(event));
+    return {};
+  }
+
   Status publish_acks(uint64_t incarnation, const StagedItem& staged) {
     DRUMLIN_ASSIGN(const AcksItem acks,
                    decode_value<AcksItem>(staged.value.value_or(""), "acknowledgements"));
     DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c_.rows, c_.keys, incarnation));
     if (list.each.empty()) return {};
-    for (const auto& [name, before] : acks.each) {
-      if (Consumer* const consumer = find_named(list.each, name))
-        DRUMLIN_TRY(acknowledge(incarnation, before, *consumer));
+    const bool has_origins =
+        c_.state.level >= kEventOrigins && acks.origins.size() == acks.each.size();
+    for (size_t i = 0; i < acks.each.size(); ++i) {
+      Consumer* const consumer = find_named(list.each, acks.each[i].first);
+      if (consumer == nullptr) continue;
+      const auto is_acknowledged = [&](const Event& event) {
+        return has_origins && event.origin.version != 0 ? event.origin.version < acks.origins[i]
+                                                        : event.time < acks.each[i].second;
+      };
+      DRUMLIN_TRY(acknowledge(incarnation, is_acknowledged, *consumer));
+      consumer->scan.rechecks.clear();
+      for (const auto& [name, recheck] : acks.rechecks) {
+        if (has_origins && name == consumer->name) consumer->scan.rechecks.push_back(recheck);
+      }
     }
     c_.write(c_.keys.consumers(incarnation), list);
     return {};
   }
 
-  Status acknowledge(uint64_t incarnation, WallTime before, Consumer& consumer) const {
+  Status acknowledge(uint64_t incarnation, const std::function<bool(const Event&)>& is_acknowledged,
+                     Consumer& consumer) const {
     const FeedCursor& acked = consumer.acked;
     const std::string rows = c_.keys.events(incarnation);
     const auto cursor =
@@ -234,7 +261,7 @@ class Publisher {
     for (size_t n = 0; cursor->valid() && n < kMaxAcknowledgedEvents; cursor->next(), ++n) {
       DRUMLIN_ASSIGN(const Event event, decode_value<Event>(cursor->value(), "event"));
       if (event.serial <= acked.serial) continue;
-      if (event.time >= before) break;
+      if (!is_acknowledged(event)) break;
       advance_cursor(consumer, {Reader(cursor->key().substr(rows.size())).u64_be(), event.serial});
     }
     return cursor->status();

@@ -8,6 +8,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/read_value.h"
+#include "shard/site/events.h"
 #include "shard/site/feed.h"
 #include "shard/site/items.h"
 #include "shard/tiers/rows.h"
@@ -22,6 +23,8 @@ constexpr size_t kMaxComparedItems = 1024;
 constexpr size_t kMaxPassedRows = 10'000;  // of one answer, that do not belong to the cut
 constexpr uint64_t kMaxSitePageBytes = uint64_t{4} << 20U;
 constexpr uint64_t kMaxStagedBytes = uint64_t{40} << 20U;
+// A standby moves bodies to their tier only when it has the whole page, so it needs room for that.
+constexpr uint64_t kMaxTieredBytesOfPage = uint64_t{16} << 20U;
 constexpr size_t kBytesOfPart = 64;
 
 // Collects the items of an answer, with their bodies.
@@ -62,7 +65,10 @@ class PageBuilder {
   }
 
   bool exceeds_a_command() const { return bytes_ > kMaxStagedBytes; }
-  bool full() const { return bytes_ >= max_bytes_ || page.items.size() >= kMaxItemsOfPage; }
+  bool full() const {
+    return bytes_ >= max_bytes_ || page.items.size() >= kMaxItemsOfPage ||
+           tiered_bytes_ >= kMaxTieredBytesOfPage;
+  }
 
   // A body that cannot be read is left out, so that one damaged object does not hide the others.
   Status add(SiteItem item, bool with_body) {
@@ -100,6 +106,7 @@ class PageBuilder {
       item.bytes = bodies_.emplace_back(std::move(bytes)).view();
     } else {
       DRUMLIN_ASSIGN(item.parts, parts_in(object, item.extends.has_value()));
+      if (!object.label.tier.empty()) tiered_bytes_ += object.size;
     }
     item.body = SiteItem::Body::kAttached;
     return {};
@@ -149,6 +156,7 @@ class PageBuilder {
   BucketNames names_;
   std::deque<Blob> bodies_;  // the items point into them
   uint64_t bytes_ = 0;
+  uint64_t tiered_bytes_ = 0;
 };
 
 // Calls `visit(index, row)` for the rows after an entry, until that returns false.
@@ -166,8 +174,14 @@ Status each_feed_row(const Source& from, uint64_t after, const Visit& visit) {
   return cursor->status();
 }
 
-Status add_feed_row(PageBuilder& out, SiteFeedRow& row) {
+// A row beyond the cut is read again for the next one, so its events reach the standby twice.
+Status add_feed_row(PageBuilder& out, SiteFeedRow& row, bool is_beyond_cut) {
   for (SiteItem& item : row.items) {
+    if (is_beyond_cut && item.value && kind_of_item(item.name) == ItemKind::kEvent) {
+      DRUMLIN_ASSIGN(Event event, decode_value<Event>(*item.value, "event"));
+      event.origin.early = true;
+      item.value = encode_value(event);
+    }
     const bool fresh = item.fresh;
     DRUMLIN_TRY(out.add(std::move(item), fresh));
   }
@@ -241,7 +255,7 @@ Result<std::string> answer(const Source& from, const ReadSiteFeed& read) {
     if (ended || page.more) return false;
     through = index;
     if (index <= until || is_late_part_of(read.cut, row.prepared))
-      DRUMLIN_TRY(add_feed_row(out, row));
+      DRUMLIN_TRY(add_feed_row(out, row, index > until));
     return true;
   };
   DRUMLIN_TRY(each_feed_row(from, read.after, visit));
@@ -264,6 +278,7 @@ Result<std::string> answer(const Source& from, const CompareItems& compare) {
   DRUMLIN_ASSIGN(const ItemList ours, list_items(from.view, from.keys, std::nullopt, compare.after,
                                                  compare.until, kMaxComparedItems));
   page.last = ours.last.empty() ? compare.until : ours.last;
+  page.announced = from.state.level >= kEventOrigins;
   if (compare.sum) {
     uint64_t sum = 0;
     for (const auto& [name, hash] : ours.hashes)
@@ -287,6 +302,14 @@ Result<std::string> answer(const Source& from, const CompareItems& compare) {
       page.last = name;
       break;
     }
+  }
+  if (compare.with_events && page.announced && page.last.empty() && !page.differs) {
+    const auto add = [&](SiteItem item) -> Result<bool> {
+      DRUMLIN_TRY(out.add(std::move(item), /*with_body=*/false));
+      return !out.full();
+    };
+    DRUMLIN_ASSIGN(page.last,
+                   each_awaited_item(from.view, from.keys, from.state, compare.after, add));
   }
   page.more = !page.last.empty();
   return encode_value(page);
@@ -329,8 +352,10 @@ Result<std::string> answer(const Source& from, const ListLost& list) {
       ++rows;
       page.through.index = index;
       if (is_late_part_of(list.cut, row.prepared)) return true;
-      for (SiteItem& item : row.items)
-        DRUMLIN_TRY(out.add(std::move(item), /*with_body=*/false));
+      for (SiteItem& item : row.items) {
+        if (!is_for_consumers(kind_of_item(item.name)))
+          DRUMLIN_TRY(out.add(std::move(item), /*with_body=*/false));
+      }
       return true;
     };
     DRUMLIN_TRY(each_feed_row(from, after, visit));

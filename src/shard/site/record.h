@@ -49,6 +49,7 @@ struct SiteRecord {
   // Rises whenever another site may have written to the remotes what this one does not know of.
   uint64_t takeovers = 0;
   bool partner_fenced = false;  // as last heard
+  uint64_t pairings = 0;        // rises when a site without a standby gets one
   bool operator==(const SiteRecord&) const = default;
 
   // A yielding site cannot know whether the primary takes writes again.
@@ -59,6 +60,7 @@ struct SiteRecord {
     a.added(1, owner, kFormerSites);
     a.added(2, takeovers, kFormerSites);
     a.added(3, partner_fenced, kFormerSites);
+    a.added(4, pairings, kFormerSites);
   }
 };
 
@@ -71,8 +73,12 @@ struct FormerSite {
   bool superseded = false;  // its standby was promoted. Else it was a standby, and was detached
   Cut kept = {};            // by that promotion
   bool fenced = false;      // as last heard
+  uint64_t pairings = 0;    // as in SiteRecord, when the pair ended
   bool operator==(const FormerSite&) const = default;
-  void fields(auto& a) { a(pair, key, peer, epoch, superseded, kept, fenced); }
+  void fields(auto& a) {
+    a(pair, key, peer, epoch, superseded, kept, fenced);
+    a.added(1, pairings, kFormerSites);
+  }
 };
 struct FormerSites {
   static constexpr size_t kMax = 8;

@@ -10,7 +10,9 @@
 #include "shard/read.h"
 #include "shard/site/items.h"
 #include "shard/site/roles.h"
+#include "shard/tiers/apply.h"
 #include "shard/tiers/rows.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {
@@ -171,6 +173,9 @@ bool is_well_formed(const Context& c, const SiteItem& item) {
       return !item.value || decode_value<BucketItem>(*item.value, "bucket").ok();
     case ItemKind::kAcks:
       return item.value && decode_value<AcksItem>(*item.value, "acknowledgements").ok();
+    case ItemKind::kEvent:
+      // The flag has a feature level, and so keeps the item from replicas that do not know it.
+      return item.announced && item.value && decode_value<Event>(*item.value, "event").ok();
     case ItemKind::kBucketRecord:
       return c.keys.shard() == 0 &&
              (!item.value || decode_value<BucketRecord>(*item.value, "bucket record").ok());
@@ -191,7 +196,10 @@ class Stager {
   // False: the shard lacks its body, and nothing has changed.
   Result<bool> stage(const SiteItem& item) {
     DRUMLIN_ASSIGN(const auto before, local_.staged(item.name));
-    StagedItem next{item.value, false, item.time, verifies_};
+    StagedItem next{item.value, false, item.time, verifies_,
+                    item.announced && (!before || before->announced)};
+    if (c_.state.level >= kEventOrigins && is_for_consumers(kind_of_item(item.name)))
+      next.fill = c_.state.site.copy.fill;
     bool keeps_body = false;  // that of `before`
     if (item.value && kind_of_item(item.name) == ItemKind::kVersion) {
       const VersionName name = VersionName::parse(item.name);
@@ -204,6 +212,11 @@ class Stager {
         object.body = *body;
         next.owns_body = !same || same->owns_body;
         keeps_body = same && same->owns_body;
+        // A first copy may be far larger than the disks, so its bodies must not wait for its end.
+        if (c_.state.level >= kStagedMoves && next.owns_body &&
+            object.label != (same ? same->item.kept.object.label : TierLabel())) {
+          DRUMLIN_TRY(follow_label(c_, {item.bucket, name.incarnation, name.key}, object));
+        }
       }
       next.value = encode_value(version);
     }
@@ -224,7 +237,7 @@ class Stager {
  private:
   // Such an item would only make a second event.
   Result<bool> is_published(const std::string& name, const StagedItem& next) const {
-    if (next.owns_body || kind_of_item(name) == ItemKind::kAcks) return false;
+    if (next.owns_body || is_for_consumers(kind_of_item(name))) return false;
     DRUMLIN_ASSIGN(const auto published, read_item(c_.rows, c_.keys, name));
     if (!published || !next.value) return !published && !next.value;
     DRUMLIN_ASSIGN(const uint64_t ours, hash_of_item(name, *published));

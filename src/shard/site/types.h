@@ -2,7 +2,8 @@
 //
 // An item is the unit of copying: a version of an object, a bucket's row in a partition, or a row
 // of the catalogue (items.h). What a site derives or decides for itself is no item: usage, index
-// entries, events, the places of bodies, and the registry.
+// entries, the places of bodies, and the registry. Events travel as items too (events.h), but are
+// not compared.
 //
 //   primary   ReadSiteFeed: the items that entries have changed    CompareItems: those that differ
 //   standby   BeginCopy, KeepCopy: large bodies --> Stage --> staged rows --> Publish
@@ -58,9 +59,11 @@ struct SiteItem {
   std::vector<SourcePart> parts = {};
   // Of a row of users in the feed: the value that its entry has replaced; empty if there was none.
   std::optional<std::string> before = {};
+  bool announced = false;  // its events are items too, so the standby derives none
   void fields(auto& a) {
     a(name, value, time, fresh, former, extends, bucket, body, bytes, parts);
     a.added(1, before, kSiteRights);
+    a.added(2, announced, kEventOrigins);
   }
 };
 constexpr bool is_valid(SiteItem::Body body) {
@@ -93,13 +96,15 @@ struct SitePage {
   std::vector<SourcePart> uploaded;  // of unfinished uploads, to be copied ahead of their objects
   std::vector<uint64_t> dropped;     // numbers of large bodies that are gone
   // CompareItems, and ListLost without the feed:
-  std::string last;      // the page covers the names up to this one, if there are `more`
-  bool differs = false;  // `sum` is another, and nothing else is answered
-  std::string matched;   // for each of `hashes`: 1 if the primary has that item, else 0
+  std::string last;        // the page covers the names up to this one, if there are `more`
+  bool differs = false;    // `sum` is another, and nothing else is answered
+  std::string matched;     // for each of `hashes`: 1 if the primary has that item, else 0
+  bool announced = false;  // as in SiteItem, for all differences
   // FetchBody:
   bool current = false;  // the body is still that of the version
   void fields(auto& a) {
     a(state, at, items, more, through, waiting, uploaded, dropped, last, differs, matched, current);
+    a.added(1, announced);
   }
 };
 constexpr bool is_valid(SitePage::State state) {
@@ -124,7 +129,11 @@ struct CompareItems {
   std::optional<uint64_t> sum;   // of the hashes of the reader's items: only asks if all are equal
   std::vector<uint64_t> hashes;  // else each of them
   uint64_t max_bytes = 0;
-  void fields(auto& a) { a(reader, after, until, sum, hashes, max_bytes); }
+  bool with_events = false;  // those that consumers await come after the last item
+  void fields(auto& a) {
+    a(reader, after, until, sum, hashes, max_bytes);
+    a.added(1, with_events);
+  }
 };
 
 // The whole body of a version, as the only item.

@@ -214,6 +214,11 @@ std::vector<RuleCase> cases_of_sites() {
          n.facts.site.other.same_id = true;
          n.facts.remotes.push_back({{"COLD", shard::Remote::Kind::kTier}});
        }},
+      {"tier_folder_shared", kHealthy,
+       [](WellNode& n) {
+         n.facts.remotes.push_back({{"COLD", shard::Remote::Kind::kTier}});
+         n.facts.remotes.back().unknown_object = "id/3/7.1-00000000000000aa";
+       }},
       {"site_filling", kHealthy, site(SiteRole::kPrimary, [](Site s) { s.moment = {}; })},
       {"site_changing_roles", kHealthy,
        site(SiteRole::kFrozen, [](Site s) { s.record.step = shard::SiteStep::kSwitching; })},

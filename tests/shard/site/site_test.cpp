@@ -45,6 +45,37 @@ class TwoSites : public testing::Test {
     return list_items(replica.kv, replica.shard.keys(), std::nullopt, {}, {}, 100)->hashes;
   }
 
+  static ReadConsumersReply awaited(const Replica& site) {
+    const Query query = ReadConsumers{"b", kIncarnation, 2, "g", 100};
+    return decode_read_consumers_reply(site.shard.query(site.kv, encode_query(query)).value())
+        .value();
+  }
+  // Each site has its own serial numbers.
+  static std::vector<Event> awaited_events(const Replica& site) {
+    std::vector<Event> out;
+    for (const ReadFeedReply::Item& item : awaited(site).items)
+      out.emplace_back(item.event).serial = 0;
+    return out;
+  }
+  // The first is acknowledged. The others leave no trace in the rows of objects.
+  void record_three_events() {
+    primary_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
+    primary_.run(put("a", "", kIncarnation, 2));
+    const ReadConsumersReply first = awaited(primary_);
+    Command copy = command_of(put("b", "", kIncarnation, 2));
+    copy.author = {"ann", Author::Means::kCopy};
+    primary_.apply(copy);
+    primary_.run(del("b", kIncarnation, 2));
+    primary_.run(
+        AckFeed{"b", kIncarnation, "g", first.consumers.at(0).consumer.id, 0, first.through});
+    ASSERT_EQ(awaited_events(primary_).size(), 2U);
+  }
+  static uint64_t write_in_new_term(Replica& site, WallTime time) {
+    site.term = site.term + 1;
+    site.run(put("a", ""), {}, time);
+    return site.get("a").object->version;
+  }
+
   Replica primary_;
   Replica standby_;
   LogMark began_;
@@ -86,26 +117,21 @@ TEST_F(TwoSites, ThePrimarysAcknowledgementEndsAnErrorOfTheStandby) {
     standby_.run(Publish{revision, {}, false, 100});
     began_ = end_of_log();
   };
-  const auto read = [](const Replica& site) {
-    const Query query = ReadConsumers{"b", kIncarnation, 2, "g", 100};
-    return decode_read_consumers_reply(site.shard.query(site.kv, encode_query(query)).value())
-        .value();
-  };
   primary_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
   copy();
   primary_.run(put("k", "", kIncarnation, 2));
   copy();
-  const Consumer failed = read(standby_).consumers.at(0).consumer;
+  const Consumer failed = awaited(standby_).consumers.at(0).consumer;
   standby_.run(SetSite{++revision, SiteRole::kAlone, kFirstEpoch, 0});
   const uint64_t lease = standby_.run(LeaseFeed{kIncarnation, "g", 1000}).version;
   standby_.run(AckFeed{"b", kIncarnation, "g", failed.id, lease, failed.acked, 0, "refused"});
   standby_.run(SetSite{++revision, SiteRole::kStandby, kFirstEpoch, 1});
-  ASSERT_EQ(read(standby_).consumers.at(0).consumer.error, "refused");
-  primary_.run(AckFeed{"b", kIncarnation, "g", failed.id, 0, read(primary_).through}, {},
+  ASSERT_EQ(awaited(standby_).consumers.at(0).consumer.error, "refused");
+  primary_.run(AckFeed{"b", kIncarnation, "g", failed.id, 0, awaited(primary_).through}, {},
                primary_.shard.time().date + 1h);
   copy();
-  EXPECT_EQ(read(standby_).consumers.at(0).lag, 0U);
-  EXPECT_EQ(read(standby_).consumers.at(0).consumer.error, "");
+  EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 0U);
+  EXPECT_EQ(awaited(standby_).consumers.at(0).consumer.error, "");
 }
 
 TEST_F(TwoSites, ADeposedDriverIsRefused) {
@@ -172,6 +198,63 @@ TEST_F(TwoSites, ANewPrimaryCountsAboveAllCopiedVersions) {
   EXPECT_GE(settled, copied);
   standby_.run(put("a", ""));
   EXPECT_GT(standby_.get("a").object->version, settled);
+}
+
+TEST_F(TwoSites, APromotedSiteCountsAboveTheWritesThatItNeverGot) {
+  stage(end_of_log());
+  publish();
+  const WallTime disaster = at(0) + 1000h;
+  const uint64_t lost = write_in_new_term(primary_, disaster + 1min);  // its clock is ahead
+  standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch + 1, 1}, {}, disaster);
+  standby_.run(put("a", ""), {}, disaster);
+  EXPECT_GT(standby_.get("a").object->version, lost);
+
+  const uint64_t before_fencing = write_in_new_term(primary_, disaster + 24h);
+  standby_.run(SetSite{kRevision + 2, SiteRole::kAlone, kFirstEpoch + 1, 1}, {}, disaster + 24h);
+  standby_.run(put("a", ""), {}, disaster + 24h);
+  EXPECT_GT(standby_.get("a").object->version, before_fencing);
+}
+
+TEST_F(TwoSites, ElectionsAfterATakeoverDoNotUseUpTheNextMargin) {
+  stage(end_of_log());
+  publish();
+  WallTime now = at(0) + 1000h;
+  standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch + 1, 1}, {}, now);
+  const uint64_t floor = standby_.shard.site().floor;
+  for (int elections = 0; elections < 50; ++elections)
+    EXPECT_LT(write_in_new_term(standby_, now += 5s), floor + kSiteVersionMargin);
+  EXPECT_EQ(write_in_new_term(standby_, now + 1h), version_by_clock(now + 1h));
+}
+
+TEST_F(TwoSites, TheFeedBringsTheEventsAsTheyWereRecorded) {
+  record_three_events();
+  stage(end_of_log());
+  publish(1);
+  EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
+}
+
+TEST_F(TwoSites, ARefillDropsTheStagedEventsOfTheHistoryThatItGivesUp) {
+  record_three_events();
+  stage(end_of_log());
+  standby_.run(SetSite{kRevision + 1, SiteRole::kStandby, kFirstEpoch, /*fill=*/2});
+  standby_.run(Publish{kRevision + 1, {}, true, 100});
+  EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 0U);
+}
+
+TEST_F(TwoSites, AComparisonBringsTheEventsThatAreAwaited) {
+  record_three_events();
+  CompareItems compare{{kFirstEpoch, {}}, {}, {}, {}, {}, /*max_bytes=*/1, /*with_events=*/true};
+  for (uint64_t step = 0; step == 0 || !compare.after.empty(); ++step) {
+    ASSERT_LT(step, 10U);
+    const std::string bytes = primary_.shard.query(primary_.kv, encode_query(compare)).value();
+    SitePage page = decode_value<SitePage>(bytes, "").value();
+    for (SiteItem& item : page.items)
+      item.announced = page.announced;
+    standby_.run(Stage{kRevision, page.items, {}, {page.last}, false, step});
+    compare.after = page.last;
+  }
+  publish();
+  EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
 }  // namespace
