@@ -15,8 +15,8 @@ inline constexpr size_t kMaxRechecks = 6;
 inline constexpr size_t kMaxSentBytes = 4096;  // of one
 
 // Afterwards one of the rechecks covers `wanted`, and is not due earlier. If `wanted.sent` has
-// changes and they fit, its range and `all_keys` are left out. A new recheck is `slack` later than it
-// must be, so that further failures can join it without postponing it.
+// changes and they fit, its range and `all_keys` are left out. A new recheck is `slack` later than
+// it must be, so that further failures can join it without postponing it.
 void add_recheck(std::vector<shard::Recheck>& rechecks, const shard::Recheck& wanted,
                  Duration slack);
 

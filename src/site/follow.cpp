@@ -180,7 +180,8 @@ class Follower {
             lag,
             kept_,
             site_.record.peer,
-            has_data && !dry_run ? site_.formers : shard::FormerSites()};
+            has_data && !dry_run ? site_.formers : shard::FormerSites(),
+            record.pairings};
   }
 
   Result<Enrolled> ask(const Enrol& request) const {

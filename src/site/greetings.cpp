@@ -91,10 +91,7 @@ void greet_former_sites(Context& c) {
     ++round;
     for (const shard::FormerSite& former : site.formers.each) {
       if (former.peer.empty()) continue;
-      shard::SiteRecord record;
-      record.pair = former.pair;
-      record.key = former.key;
-      record.peer = former.peer;
+      shard::SiteRecord record = link_record_of(former);
       // An address that hangs uses up a round, so each begins with another.
       const auto first = static_cast<std::ptrdiff_t>(round % record.peer.size());
       std::rotate(record.peer.begin(), record.peer.begin() + first, record.peer.end());

@@ -34,6 +34,14 @@ Result<http::Url> parse_site_url(const std::string& text) {
                 "https://node1.example.com:9001");
 }
 
+shard::SiteRecord link_record_of(const shard::FormerSite& site) {
+  shard::SiteRecord out;
+  out.pair = site.pair;
+  out.key = site.key;
+  out.peer = site.peer;
+  return out;
+}
+
 Link::Link(Context& context, const shard::SiteRecord& record)
     : context_(context),
       registry_(context.links),
@@ -54,8 +62,8 @@ Status Link::check_way_back() {
   return {Code::kFailedPrecondition,
           "the primary cannot reach the standby, which it must after a switch (" +
               reached.message() +
-              "). Check site.ca_file at the primary, or correct the address with `drumlin admin "
-              "site follow URL --own-url URL`"};
+              "). If the standby runs, check site.ca_file at the primary, or correct the address "
+              "with `drumlin admin site follow URL --own-url URL`"};
 }
 
 void Link::interrupt() {

@@ -19,6 +19,9 @@ inline constexpr Duration kRequestTime = 20s;
 // Returns the URL without a path. kInvalidArgument.
 Result<http::Url> parse_site_url(const std::string& text);
 
+// What a Link needs to call that site.
+shard::SiteRecord link_record_of(const shard::FormerSite& site);
+
 class Link {
  public:
   // Uses `peer`, `pair` and `key` of the record.

@@ -1,6 +1,7 @@
 #include "site/lost.h"
 
 #include <map>
+#include <set>
 
 #include "base/hash/digest.h"
 #include "base/text/utc.h"
@@ -209,6 +210,7 @@ Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& s
   }
   DRUMLIN_ASSIGN(LostCursor at, parse_cursor(after, c.shards.shards()));
   boost::json::array changes;
+  std::set<std::pair<std::string, uint64_t>> listed;
   bool complete = true;
   const Instant deadline = c.deadline();
   while (at.shard < kept.shards.size() && changes.size() < limit) {
@@ -219,6 +221,11 @@ Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& s
       DRUMLIN_TRY(add_changes_of_rights(item, at.revocations, changes));
       if (at.revocations) continue;
       DRUMLIN_ASSIGN(auto change, describe_lost(item, of_shard));
+      // A receipt of replication, or a later version, rewrites a version's row without changing it.
+      if (change && change->contains("version") &&
+          !listed.emplace(item.name, change->at("version").to_number<uint64_t>()).second) {
+        continue;
+      }
       if (change && (changes.empty() || !repeats(*change, changes.back().as_object())))
         changes.emplace_back(std::move(*change));
     }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "runtime/fan_out.h"
+
 namespace drumlin::site {
 namespace {
 
@@ -125,17 +127,43 @@ Result<std::optional<router::TierCensus>> PartnerClient::standby_in_tier(const s
   }
 }
 
+// The operator has given these sites up, so one that is silent does not hold the answer back.
+shard::NamedTierObjects PartnerClient::ask_former_sites(
+    const shard::FormerSites& formers, const AskShard<shard::FindTierObjects>& request) {
+  shard::NamedTierObjects out;
+  std::erase_if(silent_until_,
+                [&](const auto& each) { return each.second <= c_.runtime.clock().now(); });
+  fan_out(c_.runtime, "former site", formers.each.size(), shard::FormerSites::kMax, [&](size_t i) {
+    const shard::FormerSite& former = formers.each[i];
+    if (former.peer.empty() || silent_until_.contains(former.pair)) return;
+    const Instant asked = c_.runtime.clock().now();
+    const auto answer = Link(c_, link_record_of(former)).ask(request, kShortRequestTime);
+    if (c_.runtime.clock().now() - asked >= kShortRequestTime)
+      silent_until_[former.pair] = after(c_.runtime.clock(), kAwayFor);
+    if (!answer.ok()) return;
+    const auto named = decode_value<shard::NamedTierObjects>(*answer, "answer of a former site");
+    if (named.ok()) out.names.insert(out.names.end(), named->names.begin(), named->names.end());
+  });
+  return out;
+}
+
 Result<shard::NamedTierObjects> PartnerClient::find_tier_objects(
     uint32_t shard, const shard::FindTierObjects& find) {
-  DRUMLIN_ASSIGN(const shard::SiteView site, c_.gate.read(c_.deadline()));
-  if (site.record.key.empty()) return shard::NamedTierObjects();
-  const auto answer = link_to(site.record)->ask(AskShard<shard::FindTierObjects>{shard, find});
-  if (answer.ok())
-    return decode_value<shard::NamedTierObjects>(*answer, "answer of the other site");
-  return Status(Code::kUnavailable,
-                "the other site may need these objects, and cannot tell (" +
-                    answer.status().message() +
-                    "). If it is gone for good, run `drumlin admin site detach`");
+  DRUMLIN_ASSIGN(const shard::SiteView site, c_.read_site());
+  const AskShard<shard::FindTierObjects> request{shard, find};
+  shard::NamedTierObjects out = ask_former_sites(site.formers, request);
+  if (site.record.key.empty()) return out;
+  const auto answer = link_to(site.record)->ask(request);
+  if (!answer.ok()) {
+    return Status(Code::kUnavailable,
+                  "the other site may need these objects, and cannot tell (" +
+                      answer.status().message() +
+                      "). If it is gone for good, run `drumlin admin site detach`");
+  }
+  DRUMLIN_ASSIGN(const auto named,
+                 decode_value<shard::NamedTierObjects>(*answer, "answer of the other site"));
+  out.names.insert(out.names.end(), named.names.begin(), named.names.end());
+  return out;
 }
 
 Result<router::RemoteRecords> PartnerClient::tiers_of_primary() {

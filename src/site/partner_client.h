@@ -34,13 +34,16 @@ class PartnerClient final : public router::OtherSite {
   Status scan(uint32_t shard, Places& out);
   void scan_and_keep(uint32_t shard);
   Result<std::string> read_place(Link& link, const ReadPlace& request);
+  shard::NamedTierObjects ask_former_sites(const shard::FormerSites& formers,
+                                           const AskShard<shard::FindTierObjects>& request);
   std::shared_ptr<Link> link_to(const shard::SiteRecord& record);
 
   Context& c_;
   std::shared_ptr<Link> link_;
   shard::SiteRecord linked_;
   Instant away_until_{};  // a large body must not wait for a timeout at each of its chunks
-  std::optional<ReadPlace> unanswered_;  // the last request, if it has failed so
+  std::optional<ReadPlace> unanswered_;          // the last request, if it has failed so
+  std::map<std::string, Instant> silent_until_;  // former sites, by their pairs
   bool scanning_ = false;
   WaitQueue on_scan_end_;
   std::map<uint32_t, Places> places_;  // by shard

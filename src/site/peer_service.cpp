@@ -37,9 +37,9 @@ class PeerService {
     DRUMLIN_ASSIGN(shard::SiteView site, c_.read_site());
     DRUMLIN_TRY(check_standby(site, request));
     if (request.kept) DRUMLIN_TRY(check_still_has(*request.kept));
-    Enrolled out = answer_to_enrolment(site, pair_);
+    Enrolled out = answer_to_enrolment(site, pair_, c_.settings.cluster_id());
     if (request.dry_run) return out;
-    DRUMLIN_TRY(c_.change_role(site, accept_standby(site, pair_, key_, request)));
+    DRUMLIN_TRY(c_.change_role(site, accept_standby(site, pair_, key_, request, out)));
     if (request.has_data && (request.refills || request.epoch != out.epoch)) {
       DRUMLIN_ASSIGN(const shard::Cut cut, c_.cuts.take(c_.deadline(), &c_.stopping));
       for (const shard::Cut::Shard& each : cut.shards)
@@ -250,11 +250,15 @@ std::string_view change_of_roles(const Request& request) {
   return holds_alternative<Withdraw>(request) ? "withdraw" : "";
 }
 
+template <typename... Kinds>
+bool is_one_of(const Envelope& envelope) {
+  return (envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Kinds>)) || ...);
+}
+
 // Returns the key that the request is signed with.
 Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   const Status stranger(Code::kPermissionDenied, "the request is not signed by the other site");
-  if (envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Enrol>)) ||
-      envelope.request.starts_with(static_cast<char>(Request::kIndexOf<GiveUpChanges>))) {
+  if (is_one_of<Enrol, GiveUpChanges>(envelope)) {
     for (const std::string& secret : c.settings.root_secrets) {
       std::string key = link_key(secret, envelope.pair);
       if (envelope.is_signed_with(key)) return key;
@@ -267,8 +271,7 @@ Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   if (fits(c.gate.known().record)) return c.gate.known().record.key;
   DRUMLIN_ASSIGN(const shard::SiteView site, c.gate.read(c.deadline()));
   if (fits(site.record)) return site.record.key;
-  if (site.record.revision == 0 ||
-      !envelope.request.starts_with(static_cast<char>(Request::kIndexOf<Greet>))) {
+  if (site.record.revision == 0 || !is_one_of<Greet, AskShard<shard::FindTierObjects>>(envelope)) {
     return stranger;
   }
   DRUMLIN_ASSIGN(const shard::SiteView whole, c.read_site());

@@ -62,8 +62,8 @@ constexpr bool is_valid(Standing::Relation relation) {
   return relation <= Standing::Relation::kDetached;
 }
 
-// Each site sends this to its partner, and one that takes writes to its former ones too. It is the
-// only request that their keys still open.
+// Each site sends this to its partner, and one that takes writes to its former ones too. Their keys
+// still open only this request, and the question for objects of tiers.
 struct Greet {
   using Answer = Standing;
   Standing standing;
@@ -102,10 +102,12 @@ struct Enrol {
   std::optional<shard::Cut> kept = {};
   std::vector<std::string> partner = {};  // the URLs that the sender has stored for its pair
   shard::FormerSites formers = {};        // of a sender with data
+  uint64_t pairings = 0;                  // as in its SiteRecord
   void fields(auto& a) {
     a(dry_run, has_data, refills, epoch, shards, level, ring, own, max_lag, lag, kept);
     a.added(1, partner);
     a.added(2, formers);
+    a.added(3, pairings);
   }
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/hash/digest.h"
 #include "router/site_gate.h"
 #include "site/figures.h"
 
@@ -147,6 +148,7 @@ ChangeSite yield_to(const SiteView& site, const std::string& pair, const Standin
   change.record->pair = successor->pair;
   change.record->key = successor->key;
   change.record->peer = successor->peer;
+  change.record->pairings = successor->pairings;
   FormerSites& formers = change.formers.emplace(site.formers);
   forget_pair(formers, pair);
   if (!site.record.key.empty()) remember(formers, partner_as_former(site));
@@ -173,6 +175,22 @@ bool was_set_apart(const Standing& site, const Standing& other) {
                     end.epoch + 1 == promotion.epoch && end.pairings >= promotion.pairings;
            });
   });
+}
+
+// Whether the sender is the site that was paired at these URLs. Others may have inherited the
+// pair's name. If one took its place, this site would stop calling it.
+bool is_sent_by(const Enrol& request, const std::vector<std::string>& urls, uint64_t pairings) {
+  const auto overlaps = [&](const std::vector<std::string>& others) {
+    return std::ranges::find_first_of(others, urls) != others.end();
+  };
+  if (overlaps(request.own)) return true;
+  // It has a new address, unless it is the other member of that pairing.
+  return !overlaps(request.partner) && (request.own.empty() || request.pairings == pairings);
+}
+
+// The low bits tell apart the pairings that two primaries count from the same number.
+uint64_t next_pairings(uint64_t pairings, const std::string& cluster) {
+  return (pairings | UINT32_MAX) + 1 + crc32c(cluster);
 }
 
 }  // namespace
@@ -368,20 +386,16 @@ Status check_takes_standby(const SiteView& site, const std::string& pair) {
 
 Status check_enrolment(const SiteView& site, const std::string& pair, const Enrol& request) {
   const SiteRecord& record = site.record;
-  // Both members of an inherited pair have its name. Neither may take the place of the other, which
-  // this site would then stop calling.
-  const auto is_other_member = [&](const std::vector<std::string>& known) {
-    return std::ranges::find_first_of(request.partner, known) != request.partner.end();
-  };
-  const bool is_present = record.pair == pair && !is_other_member(record.peer);
+  const bool is_present = record.pair == pair && is_sent_by(request, record.peer, record.pairings);
   const FormerSite* const former = find_former(site, pair);
-  const bool is_former_primary =
-      former != nullptr && former->superseded && !is_other_member(former->peer);
+  const bool is_former_primary = former != nullptr && former->superseded &&
+                                 is_sent_by(request, former->peer, former->pairings);
   const bool known = is_present || is_former_primary;
   if (request.has_data && !known) {
     return refuse(
         "the data of this cluster did not come from it, and would be deleted: a new standby must "
-        "be an empty cluster");
+        "be an empty cluster. If it is a former partner with a new address, name an earlier one in "
+        "--own-url too");
   }
   if (!is_present && (record.role == SiteRole::kPrimary || record.step == SiteStep::kFencing)) {
     return refuse("it can have one standby, and is paired with " +
@@ -405,10 +419,12 @@ Status check_enrolment(const SiteView& site, const std::string& pair, const Enro
   return {};
 }
 
-Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair) {
+Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair,
+                             const std::string& cluster) {
   const SiteRecord& record = site.record;
   Enrolled out{std::max<uint64_t>(record.epoch, 1), {}, {}, record.owner, site.formers};
-  out.pairings = record.pairings + (record.role == SiteRole::kPrimary ? 0 : 1);
+  out.pairings =
+      record.role == SiteRole::kPrimary ? record.pairings : next_pairings(record.pairings, cluster);
   if (record.pair == pair) {
     if (record.role == SiteRole::kAlone) out.kept = site.cut;
     return out;
@@ -419,9 +435,8 @@ Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair) {
 }
 
 ChangeSite accept_standby(const SiteView& site, const std::string& pair, const std::string& key,
-                          const Enrol& request) {
+                          const Enrol& request, Enrolled answer) {
   DRUMLIN_CHECK_OK(check_takes_standby(site, pair));
-  Enrolled answer = answer_to_enrolment(site, pair);
   // A former primary may have had standbys since, of which only it knows.
   FormerSites theirs = request.formers;
   std::erase_if(theirs.each, [](const FormerSite& each) { return each.superseded; });

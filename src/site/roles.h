@@ -58,10 +58,12 @@ Status check_is_primary(const shard::SiteRecord& record, uint64_t epoch);
 // These two check only roles and histories.
 Status check_takes_standby(const SiteView& site, const std::string& pair);
 Status check_enrolment(const SiteView& site, const std::string& pair, const Enrol& request);
-Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair);
+// `cluster`: the id of this one.
+Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair,
+                             const std::string& cluster);
 // REQUIRES: the checks have passed.
 ChangeSite accept_standby(const SiteView& site, const std::string& pair, const std::string& key,
-                          const Enrol& request);
+                          const Enrol& request, Enrolled answer);
 Result<std::optional<ChangeSite>> freeze(const SiteView& site, const Freeze& request);
 Result<std::optional<ChangeSite>> step_down(const SiteView& site, const Yield& request,
                                             WallTime now);

@@ -273,7 +273,9 @@ class Standby {
     moment.changes = cut.changes;
     moment.publishing = false;
     c_.runtime.probe("site.published");
-    return s_.change({.moment = moment});
+    if (report_.comparing == 0) return s_.change({.moment = moment});
+    report_.comparing = 0;
+    return s_.change({.moment = moment, .report = report_});
   }
 
   // Also finds a link that has died silently, on which the transfers might wait for minutes.

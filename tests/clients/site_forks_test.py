@@ -559,6 +559,9 @@ class Tiers(WithTier):
         self.site(self.second, "promote")
         self.refused(self.drumlin(self.second, "admin", "tier", "unused", "OLD", "--folder", first), "cannot tell")
         self.site(self.second, "detach")
+        self.start_node(self.first)
+        self.assertEqual(unused("--folder", first), [])
+        self.first.nodes[0].kill()
         listed = unused("--folder", first)
         self.assertEqual(len(listed), 2)
         for key in listed:

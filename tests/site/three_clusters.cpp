@@ -81,8 +81,8 @@ std::optional<Enrolled> ThreeClusters::ask_to_enrol(size_t cluster, size_t prima
       !check_enrolment(site(primary), pair, request).ok()) {
     return std::nullopt;
   }
-  Enrolled out = answer_to_enrolment(site(primary), pair);
-  if (!request.dry_run) store(primary, accept_standby(site(primary), pair, pair, request));
+  Enrolled out = answer_to_enrolment(site(primary), pair, name(primary));
+  if (!request.dry_run) store(primary, accept_standby(site(primary), pair, pair, request, out));
   return out;
 }
 
@@ -95,6 +95,7 @@ void ThreeClusters::follow(size_t cluster, size_t primary, Answer answer) {
   request.refills = own.role != SiteRole::kStandby;
   request.own = {name(cluster)};
   if (request.has_data) request.formers = site(cluster).formers;
+  request.pairings = own.pairings;
   request.partner = own.peer;
   request.epoch = own.epoch;
   if (!request.has_data) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/backoff.h"
 #include "base/search.h"
@@ -61,6 +62,7 @@ void TierMover::serve(const std::string& tier) {
   Scrub scrubbed{static_cast<uint32_t>(
       c_.runtime.random().stream("tier scrub").below(c_.router.shards().shards()))};
   Instant ask_other_site{};
+  uint64_t fill = 0;
   // Each pass begins with another shard, so that failures in one do not starve the later ones.
   for (size_t first = 0; is_active(tier); ++first) {
     const std::vector<uint32_t> shards = c_.led_shards();
@@ -68,6 +70,10 @@ void TierMover::serve(const std::string& tier) {
     // A shard that does not answer is left to the next pass.
     fan_out(c_.runtime, "tier shard", shards.size(), kMovedShardsAtOnce,
             [&](size_t i) { work_on(tier, shards[(first + i) % shards.size()], pass).ignore(); });
+    // While this site was given up, an operator may have deleted its objects.
+    const shard::SiteRecord& site = c_.router.site().known().record;
+    if (std::exchange(fill, site.fill) != site.fill && site.follows())
+      scrubbed = {scrubbed.first_shard};
     scrub(tier, scrubbed).ignore();
     if (!pass.with_failed_bodies.empty() && c_.runtime.clock().now() >= ask_other_site &&
         !c_.router.site().known().record.key.empty()) {

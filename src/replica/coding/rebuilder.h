@@ -3,7 +3,8 @@
 //
 // A holder's listing is compared with the rows whenever its epoch has changed, and at intervals. A
 // missing fragment is copied from the slot's holder, decoded from others, or else computed from the
-// other site's copy. It is checked against the row, and stored. Bodies with the fewest fragments come first.
+// other site's copy. It is checked against the row, and stored. Bodies with the fewest fragments
+// come first.
 #pragma once
 
 #include <compare>

@@ -10,8 +10,8 @@ namespace drumlin::shard {
 // Writes an event for each of the entry's Changes in a bucket that records events.
 Status record_events(Context& c);
 
-// Gives the event its serial number, and writes it and the bucket's row. A site that takes writes is
-// its origin; a standby keeps the one that it came with.
+// Gives the event its serial number, and writes it and the bucket's row. A site that takes writes
+// is its origin; a standby keeps the one that it came with.
 void append_event(Context& c, const std::string& bucket, BucketRow& row, Event event);
 
 }  // namespace drumlin::shard

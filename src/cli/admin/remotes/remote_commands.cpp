@@ -168,11 +168,13 @@ int run_admin_tier_unused(const Settings& settings, const std::string& name,
                  name_for_terminal(text_in(page, "folder")));
       if (unused == 0) return {};
       fmt::print(stderr,
-                 "Only this cluster and its other site were asked. Before you delete them, be sure "
-                 "that no further cluster has that id{}\n",
+                 "Only this cluster was asked, and its present and former sites if they answered. "
+                 "Before you delete the objects, be sure that {}\n",
                  optional_flag(page, "own_folder")
-                     ? ": one that an earlier release has restored or detached may have it"
-                     : "");
+                     ? "no other cluster has that id: one that an earlier release has restored or "
+                       "detached may have it"
+                     : "the cluster with that id will never run again: if it was detached, they "
+                       "may be its only copies");
       return {};
     }
   });
