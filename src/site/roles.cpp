@@ -92,8 +92,13 @@ void remember(FormerSites& formers, FormerSite site) {
 // What a standby knows of former sites: its primary's, and as many of its own as fit.
 FormerSites inherit(const FormerSites& own, FormerSites of_primary, const std::string& pair) {
   for (const FormerSite& each : own.each) {
-    const bool is_known = std::ranges::count(of_primary.each, each.pair, &FormerSite::pair) > 0;
-    if (!is_known && of_primary.each.size() < FormerSites::kMax) of_primary.each.push_back(each);
+    const auto known = std::ranges::find(of_primary.each, each.pair, &FormerSite::pair);
+    if (known == of_primary.each.end()) {
+      if (of_primary.each.size() < FormerSites::kMax) of_primary.each.push_back(each);
+    } else if (known->peer == each.peer &&
+               std::tie(known->epoch, known->pairings) < std::tie(each.epoch, each.pairings)) {
+      *known = each;  // that site was paired again since
+    }
   }
   forget_pair(of_primary, pair);
   return of_primary;
@@ -402,8 +407,11 @@ Status check_enrolment(const SiteView& site, const std::string& pair, const Enro
                   router::addresses_of_peer(record) +
                   ". To give that up, run `drumlin admin site detach` at the primary");
   }
-  if (request.has_data && request.epoch > record.epoch)
-    return refuse("it is a former primary: let it follow this cluster instead");
+  if (request.has_data && request.epoch > record.epoch) {
+    return refuse(
+        "it is a former primary: let it follow this cluster instead. If this is a standby, run "
+        "`drumlin admin site promote` here first");
+  }
   if (request.kept && !is_present) {
     return refuse(
         "it has had another standby since the promotion, and cannot prove that it still has all "

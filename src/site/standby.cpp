@@ -5,9 +5,12 @@
 // no link for it.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/backoff.h"
+#include "shard/large/codec.h"
+#include "shard/remotes/remote.h"
 #include "site/figures.h"
 #include "site/roles.h"
 #include "site/shard_copier.h"
@@ -24,6 +27,7 @@ constexpr Duration kVerifyTurn = 500ms;  // between two cuts
 constexpr Duration kShortCycle = 1500ms;
 constexpr Duration kLongCycle = 8s;
 constexpr Duration kSwitchTimeout = 40s;
+constexpr uint32_t kCheckedRelocations = 64;  // of each shard
 
 class Standby {
  public:
@@ -95,7 +99,7 @@ class Standby {
       note_problem(done.status());
       const bool current = done.ok() && *done == Progress::kCurrent;
       if (switches && current) {
-        if (const Status readable = check_readable(); !readable.ok())
+        if (const Status readable = check_readable(freezes); !readable.ok())
           return give_up(readable.message());
       }
       if (freezes && current) return s_.change(begin_yield(s_.site)).ignore();
@@ -117,8 +121,40 @@ class Standby {
   // If this fails, the next session comes to the same point.
   void give_up(std::string why) { s_.change(give_up_step(s_.site, std::move(why))).ignore(); }
 
+  // A fail-back may have discarded the record of a tier that this site has moved bodies to.
+  Status check_tiers() const {
+    if (s_.site.level < shard::kRemotes) return {};
+    DRUMLIN_ASSIGN(const router::RemoteRecords records, c_.settings.read_tiers());
+    std::set<uint64_t> ids;
+    for (const router::RemoteRecords::Each& each : records.each) {
+      DRUMLIN_ASSIGN(const shard::Remote tier, shard::decode_remote(each.value));
+      ids.insert(tier.id);
+    }
+    // Such a tier is rare, and all rows could be millions. So only the first ones are looked at.
+    return c_.each_shard([&](uint32_t number) -> Status {
+      const shard::ReadRelocations first{0, UINT64_MAX, kCheckedRelocations};
+      DRUMLIN_ASSIGN(auto rows, c_.ask<shard::Relocations>(number, first));
+      DRUMLIN_ASSIGN(const auto work, c_.ask<shard::TierWork>(number, shard::ReadTierWork{}));
+      // Those that wait to be fetched from it are in its queue.
+      for (const shard::TierUsage& usage : work.usage.each) {
+        const shard::ReadTierWork queue{usage.name, c_.now() + 24h, {}, 1};
+        DRUMLIN_ASSIGN(const auto next, c_.ask<shard::TierWork>(number, queue));
+        rows.each.insert(rows.each.end(), next.due.begin(), next.due.end());
+      }
+      for (const shard::Relocation& row : rows.each) {
+        if (row.local != 0 || !row.stored || ids.contains(row.stored->id)) continue;
+        return {Code::kFailedPrecondition,
+                "the standby cannot read \"" + observe::json_safe(row.owner) +
+                    "\" and perhaps more: their tier " + row.stored->tier +
+                    " was given up. It fetches them from the primary: try again later"};
+      }
+      return {};
+    });
+  }
+
   // The primary would take this site's rows, and clients could no longer read these objects.
-  Status check_readable() const {
+  Status check_readable(bool is_frozen) const {
+    if (!is_frozen) DRUMLIN_TRY(check_tiers());  // it asks all shards, and clients would wait
     const shard::Unreadable unreadable = c_.settings.find_unreadable();
     if (unreadable.count == 0) return {};
     return {Code::kFailedPrecondition,

@@ -113,6 +113,15 @@ class Destinations(WithServer):
     def await_keys(self, far: World, *keys: str) -> None:
         wait_for(f"the destination shows {keys}", lambda: keys_in(far.s3(), "copies") == list(keys), 60)
 
+    def test_a_large_object_is_copied_once_during_an_upgrade(self) -> None:
+        self.start(settings={"cluster.features": "23"})
+        versioned_bucket(self.first.s3(), "source")
+        versioned_bucket(self.second.s3(), "copies")
+        self.replicate_to(self.second)
+        self.first.s3().put_object(Bucket="source", Key="k", Body=bytes(6 << 20))
+        self.await_copies(self.first)
+        self.assertEqual(len(self.second.s3().list_object_versions(Bucket="copies")["Versions"]), 1)
+
     def test_a_late_request_does_not_stay_on_top(self) -> None:
         self.start(settings={"lifecycle.day_ms": "2000"})
         ours, theirs, keys = self.first.s3(), self.second.s3(), self.second.cluster.keys

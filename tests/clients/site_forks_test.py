@@ -522,6 +522,41 @@ class Tiers(WithTier):
         wait_for("they are uploaded again", lambda: len(keys_in(theirs, "old")) == 4)
         self.assert_readable(self.first)
 
+    def lose_a_tier_by_a_promotion(self) -> None:
+        self.start(settings=TIERS)
+        self.server = self.further_cluster()
+        self.first.s3().create_bucket(Bucket="data")
+        for key in KEYS[:2]:
+            self.first.s3().put_object(Bucket="data", Key=key, Body=content(key))
+        self.follow(self.second)
+        self.sites.link.cut()
+        self.add_tier("OLD")
+        self.move_to("OLD")
+        wait_for("the local copies are gone", lambda: not body_files(self.first.nodes[0].data))
+        self.site(self.second, "promote")
+        self.sites.link.mend()
+        self.await_role(self.first, "fenced")
+
+    def fail_back_and_read(self, former: World, successor: World) -> None:
+        self.follow(former, "--discard-lost")
+        wait_for("the switch works", lambda: two_sites.command(former.cluster, "switch").returncode == 0, 10)
+        successor.nodes[0].kill()
+        self.assert_readable(former)
+
+    def test_bodies_return_from_a_tier_that_a_fail_back_discards(self) -> None:
+        self.lose_a_tier_by_a_promotion()
+        self.fail_back_and_read(self.first, self.second)
+
+    def test_bodies_move_to_the_tier_that_has_the_name_of_a_discarded_one(self) -> None:
+        self.lose_a_tier_by_a_promotion()
+        self.first, self.second = self.second, self.first
+        self.server.s3().create_bucket(Bucket="other")
+        self.add_remote(self.first, "tier", "OLD", self.server, "other")
+        self.move_to("OLD")
+        self.await_stored(self.first, "OLD", 2)
+        self.fail_back_and_read(self.second, self.first)
+        wait_for("both sites use it", lambda: len(keys_in(self.server.s3(), "other")) == 4)
+
     def test_other_bytes_of_the_same_size_are_found_without_a_read(self) -> None:
         self.move_two_objects()
         theirs = self.server.s3()

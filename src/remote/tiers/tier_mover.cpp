@@ -16,6 +16,7 @@ namespace drumlin::remote {
 namespace {
 
 constexpr Duration kTierLookEvery = 1s;
+constexpr Duration kFindTiersWithoutRecordEvery = 10s;
 constexpr size_t kMovedShardsAtOnce = 4;
 constexpr size_t kMovesAtOnce = 4;  // in a shard
 constexpr uint32_t kMovesPerPass = 16;
@@ -28,10 +29,12 @@ constexpr Duration kAskOtherSiteEvery = 10s;  // for the bodies that the tier ha
 }  // namespace
 
 bool TierMover::is_active(const std::string& tier) const {
-  return std::ranges::any_of(c_.directory.remotes(), [&](const auto& each) {
-    const shard::Remote& record = each.second->record;
-    return record.kind == shard::Remote::Kind::kTier && record.name == tier && !record.paused;
-  });
+  return without_record_.contains(tier) ||
+         std::ranges::any_of(c_.directory.remotes(), [&](const auto& each) {
+           const shard::Remote& record = each.second->record;
+           return record.kind == shard::Remote::Kind::kTier && record.name == tier &&
+                  !record.paused;
+         });
 }
 
 std::string TierMover::unknown_object_in(const std::string& tier) const {
@@ -39,14 +42,34 @@ std::string TierMover::unknown_object_in(const std::string& tier) const {
   return found == unknown_objects_.end() ? std::string() : found->second;
 }
 
+// A fail-back can discard a tier's record. Only the other site has those bytes then.
+std::set<std::string> TierMover::find_tiers_without_record() {
+  std::set<std::string> out;
+  if (c_.router.site().known().record.key.empty() || !c_.directory.refresh().ok()) return out;
+  for (const uint32_t shard : c_.led_shards()) {
+    const auto work = c_.read<shard::TierWork>(shard, shard::ReadTierWork{});
+    if (!work.ok()) break;
+    for (const shard::TierUsage& usage : work->usage.each) {
+      if (usage.bodies > 0 && !c_.directory.find(usage.name)) out.insert(usage.name);
+    }
+  }
+  return out;
+}
+
 void TierMover::run() {
+  Instant find_again = after(c_.runtime.clock(), kFindTiersWithoutRecordEvery);
   while (c_.runtime.sleep_for(kTierLookEvery, &c_.stopping).ok()) {
+    if (c_.runtime.clock().now() >= find_again) {
+      without_record_ = find_tiers_without_record();
+      find_again = after(c_.runtime.clock(), kFindTiersWithoutRecordEvery);
+    }
+    std::set<std::string> tiers = without_record_;
     for (const auto& [key, entry] : c_.directory.remotes()) {
-      const std::string& tier = entry->record.name;
-      if (entry->record.kind != shard::Remote::Kind::kTier || entry->record.paused ||
-          !served_.insert(tier).second) {
-        continue;
-      }
+      if (entry->record.kind == shard::Remote::Kind::kTier && !entry->record.paused)
+        tiers.insert(entry->record.name);
+    }
+    for (const std::string& tier : tiers) {
+      if (!served_.insert(tier).second) continue;
       c_.runtime.spawn("tier mover", [this, tier] {
         serve(tier);
         served_.erase(tier);
@@ -62,7 +85,7 @@ void TierMover::serve(const std::string& tier) {
   Scrub scrubbed{static_cast<uint32_t>(
       c_.runtime.random().stream("tier scrub").below(c_.router.shards().shards()))};
   Instant ask_other_site{};
-  uint64_t fill = 0;
+  std::pair<uint64_t, uint64_t> scrubbed_for;  // SiteRecord::fill and Remote::id
   // Each pass begins with another shard, so that failures in one do not starve the later ones.
   for (size_t first = 0; is_active(tier); ++first) {
     const std::vector<uint32_t> shards = c_.led_shards();
@@ -70,9 +93,11 @@ void TierMover::serve(const std::string& tier) {
     // A shard that does not answer is left to the next pass.
     fan_out(c_.runtime, "tier shard", shards.size(), kMovedShardsAtOnce,
             [&](size_t i) { work_on(tier, shards[(first + i) % shards.size()], pass).ignore(); });
-    // While this site was given up, an operator may have deleted its objects.
+    // While this site was given up, an operator may have deleted its objects, or replaced the tier.
     const shard::SiteRecord& site = c_.router.site().known().record;
-    if (std::exchange(fill, site.fill) != site.fill && site.follows())
+    const EntryPtr entry = c_.directory.find(tier);
+    const std::pair now(site.fill, entry ? entry->record.id : 0);
+    if (std::exchange(scrubbed_for, now) != now && site.follows())
       scrubbed = {scrubbed.first_shard};
     scrub(tier, scrubbed).ignore();
     if (!pass.with_failed_bodies.empty() && c_.runtime.clock().now() >= ask_other_site &&
@@ -152,8 +177,9 @@ Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
 // Fails if the tier does not answer.
 Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
                              const shard::Relocation& row) {
-  const EntryPtr entry = c_.directory.tier_of(*row.stored);
-  if (!entry || entry->record.paused) return {};
+  EntryPtr entry = c_.directory.tier_of(*row.stored);
+  if (!entry) entry = c_.directory.find(tier);
+  if (!entry || entry->record.kind != shard::Remote::Kind::kTier || entry->record.paused) return {};
   const Status found = check_stored(c_, shard, row, *entry);
   reader_.note_outcome(tier, found);
   if (found.is(Code::kCorrupt)) return note_failure(tier, shard, row, found);

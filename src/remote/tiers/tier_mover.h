@@ -40,6 +40,7 @@ class TierMover {
     Instant due{};
   };
   bool is_active(const std::string& tier) const;
+  std::set<std::string> find_tiers_without_record();
   void serve(const std::string& tier);
   Status work_on(const std::string& tier, uint32_t shard, Pass& pass);
   Status note_failure(const std::string& tier, uint32_t shard, const shard::Relocation& row,
@@ -51,6 +52,7 @@ class TierMover {
   Context& c_;
   TierReader& reader_;
   std::set<std::string> served_;
+  std::set<std::string> without_record_;
   std::map<std::string, std::string> unknown_objects_;  // by tier
 };
 

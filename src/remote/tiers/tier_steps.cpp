@@ -55,6 +55,13 @@ Result<std::string> verify(S3Server& server, const std::string& name, const shar
   return Status(Code::kCorrupt, fmt::format("the object {} of the tier has another size", name));
 }
 
+Result<std::string> verify_stored(const Entry& tier, const shard::Relocation& row, uint32_t first) {
+  if (tier.record.id == row.stored->id)
+    return verify(*tier.server, row.stored->name, row.body, first);
+  return Status(Code::kCorrupt,
+                fmt::format("the object {} is in a former tier of this name", row.stored->name));
+}
+
 uint32_t last_chunk(const shard::LargeBody& body) {
   return static_cast<uint32_t>(body.crcs.size() - 1);
 }
@@ -126,7 +133,7 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
 
 // No read has used the tier's object since the restore, so all of it is checked.
 Status release_local(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
-  const Result<std::string> etag = verify(*tier.server, row.stored->name, row.body, 0);
+  const Result<std::string> etag = verify_stored(tier, row, 0);
   if (etag.is(Code::kCorrupt) && row.failures > 0 && !tier.record.removed)
     return upload_body(c, shard, row, tier);
   DRUMLIN_TRY(etag.status());
@@ -164,12 +171,17 @@ Status fetch_body(Context& c, uint32_t shard, const shard::Relocation& row) {
 }  // namespace
 
 Result<bool> move_body(Context& c, uint32_t shard, const shard::Relocation& row) {
-  const EntryPtr tier = row.step == shard::MoveStep::kUpload
-                            ? c.directory.find(row.wanted.tier)
-                            : c.directory.tier_of(row.stored.value_or(shard::TierObject()));
+  // A fail-back can discard the record of the tier that stores it. The bytes then come from the
+  // other site, and move to the tier that has that name now, if they belong in one.
+  const EntryPtr source = c.directory.tier_of(row.stored.value_or(shard::TierObject()));
+  const EntryPtr tier =
+      row.step == shard::MoveStep::kUpload || !source ? c.directory.find(row.wanted.tier) : source;
+  if (tier && tier->record.paused) return false;
+  if (row.step == shard::MoveStep::kFetch) {
+    DRUMLIN_TRY(fetch_body(c, shard, row));
+    return true;
+  }
   if (!tier || tier->record.kind != shard::Remote::Kind::kTier) return no_such_tier();
-  if (tier->record.paused) return false;
-  if (row.step == shard::MoveStep::kFetch) DRUMLIN_TRY(fetch_body(c, shard, row));
   if (row.step == shard::MoveStep::kUpload) DRUMLIN_TRY(upload_body(c, shard, row, *tier));
   if (row.step == shard::MoveStep::kReleaseLocal) DRUMLIN_TRY(release_local(c, shard, row, *tier));
   return true;
@@ -186,18 +198,15 @@ Status check_present(S3Server& server, const shard::Relocation& row) {
 }
 
 Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, const Entry& tier) {
-  const auto verify_from = [&](uint32_t first) {
-    return verify(*tier.server, row.stored->name, row.body, first);
-  };
   uint32_t first = 0;
   if (row.failures == 0) {
-    DRUMLIN_ASSIGN(const std::string etag, verify_from(last_chunk(row.body) + 1));
+    DRUMLIN_ASSIGN(const std::string etag, verify_stored(tier, row, last_chunk(row.body) + 1));
     if (etag == row.etag || c.local.shard_level(shard) < shard::kTierEtags) return {};
     // An upgrade must not download the whole tier, which its provider may charge for.
     if (row.etag.empty()) first = last_chunk(row.body);
   }
   // Equal bytes can have another ETag, as after a copy to another server.
-  DRUMLIN_ASSIGN(std::string etag, verify_from(first));
+  DRUMLIN_ASSIGN(std::string etag, verify_stored(tier, row, first));
   // If this fails, the next check reads the object again.
   finish_move(c, shard, row, *row.stored, std::move(etag), tier).ignore();
   return {};

@@ -10,13 +10,21 @@
 namespace drumlin::shard {
 namespace {
 
+// An event from before kEventOrigins gets its place in this site's feed, which is its `sequencer`.
+Result<Event> event_at(const kv::Cursor& row) {
+  DRUMLIN_ASSIGN(Event event, decode_value<Event>(row.value(), "event"));
+  Reader place(row.key().substr(Keys::kPrefixBytes + 1 + sizeof(uint64_t)));
+  if (event.origin.version == 0) event.origin = {place.u64_be(), place.u32_be()};
+  return event;
+}
+
 // If there is none, the result has the time and the version of the last entry.
 Result<Event> first_unacknowledged(const kv::View& view, const Keys& keys, const State& state,
                                    uint64_t incarnation, const FeedCursor& acked) {
   const auto cursor = view.cursor(keys.event(incarnation, acked.index, 0),
                                   Keys::after_prefix(keys.events(incarnation)));
   for (; cursor->valid(); cursor->next()) {
-    DRUMLIN_ASSIGN(Event event, decode_value<Event>(cursor->value(), "event"));
+    DRUMLIN_ASSIGN(Event event, event_at(*cursor));
     if (event.serial > acked.serial) return event;
   }
   DRUMLIN_TRY(cursor->status());
@@ -66,8 +74,10 @@ Result<std::optional<SiteItem>> acks_item(const kv::View& view, const Keys& keys
     }
   }
   if (acks.each.empty()) return std::optional<SiteItem>();
-  return std::optional(
-      SiteItem{item_of_row(keys.consumers(incarnation)), encode_value(acks), state.time.date});
+  return std::optional(SiteItem{.name = item_of_row(keys.consumers(incarnation)),
+                                .value = encode_value(acks),
+                                .time = state.time.date,
+                                .announced = state.level >= kEventOrigins});
 }
 
 Result<std::string> each_awaited_item(const kv::View& view, const Keys& keys, const State& state,
@@ -89,7 +99,7 @@ Result<std::string> each_awaited_item(const kv::View& view, const Keys& keys, co
     const auto events = view.cursor(std::max(resume, keys.event(incarnation, slowest.index, 0)),
                                     Keys::after_prefix(keys.events(incarnation)));
     for (; events->valid(); events->next()) {
-      DRUMLIN_ASSIGN(Event event, decode_value<Event>(events->value(), "event"));
+      DRUMLIN_ASSIGN(Event event, event_at(*events));
       if (event.serial <= slowest.serial) continue;
       auto item = event_item(incarnation, std::move(event));
       if (!item) continue;

@@ -68,6 +68,29 @@ std::optional<Change> announcement(Change change, const std::optional<FoundVersi
   return change;
 }
 
+// A comparison has brought all events that the primary's consumers await. Those that this site has
+// are acknowledged, come again, or tell of changes that it gives up.
+Status skip_own_events(Context& c) {
+  std::vector<BucketRow> buckets;
+  DRUMLIN_TRY(
+      each_row<BucketRow>(c.rows, c.keys.row(""), [&](Reader /*name*/, const BucketRow& row) {
+        if (row.capture.consumed) buckets.push_back(row);
+        return Status();
+      }));
+  for (const BucketRow& row : buckets) {
+    const std::string key = c.keys.consumers(row.incarnation);
+    DRUMLIN_ASSIGN(const auto acks, c.read<StagedItem>(c.keys.staged(c.state.site.copy.generation) +
+                                                           item_of_row(key),
+                                                       "staged item"));
+    if (!acks || !acks->announced) continue;  // a primary below kEventOrigins sends no events
+    DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, row.incarnation));
+    for (Consumer& each : list.each)
+      advance_cursor(each, {c.index(), row.capture.count});
+    c.write(key, list);
+  }
+  return {};
+}
+
 class Publisher {
  public:
   Publisher(Context& c, bool quiet) : c_(c), quiet_(quiet), names_(c.rows, c.keys) {}
@@ -297,6 +320,7 @@ Result<Reply> apply(Context& c, const Publish& publish) {
   DRUMLIN_ASSIGN(
       const auto rows,
       read_staged(c, publish.after, std::clamp<size_t>(publish.rows, 1, kMaxPublishedRows)));
+  if (!copy.publishing && (publish.quiet || copy.compared)) DRUMLIN_TRY(skip_own_events(c));
   Publisher publisher(c, publish.quiet);
   Published out;
   for (const auto& [name, staged] : rows) {

@@ -241,8 +241,15 @@ TEST_F(TwoSites, ARefillDropsTheStagedEventsOfTheHistoryThatItGivesUp) {
   EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 0U);
 }
 
-TEST_F(TwoSites, AComparisonBringsTheEventsThatAreAwaited) {
+TEST_F(TwoSites, AComparisonLeavesExactlyTheEventsThatThePrimaryAwaits) {
   record_three_events();
+  // As a former primary, it has an event of a write that is lost.
+  standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch, 1});
+  standby_.open_row();
+  standby_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
+  standby_.run(put("lost", "", kIncarnation, 2));
+  ASSERT_EQ(awaited_events(standby_).size(), 1U);
+  standby_.run(SetSite{kRevision + 2, SiteRole::kStandby, kFirstEpoch, 2});
   CompareItems compare{{kFirstEpoch, {}}, {}, {}, {}, {}, /*max_bytes=*/1, /*with_events=*/true};
   for (uint64_t step = 0; step == 0 || !compare.after.empty(); ++step) {
     ASSERT_LT(step, 10U);
@@ -250,10 +257,11 @@ TEST_F(TwoSites, AComparisonBringsTheEventsThatAreAwaited) {
     SitePage page = decode_value<SitePage>(bytes, "").value();
     for (SiteItem& item : page.items)
       item.announced = page.announced;
-    standby_.run(Stage{kRevision, page.items, {}, {page.last}, false, step});
+    standby_.run(Stage{kRevision + 2, page.items, {}, {page.last}, false, step});
     compare.after = page.last;
   }
-  publish();
+  while (standby_.run(Publish{kRevision + 2, {}, true, 1}).detail == Detail::kCut) {
+  }
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
