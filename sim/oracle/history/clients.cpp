@@ -59,7 +59,7 @@ void HistoryClients::note_service(uint32_t node) {
   if (cluster_.takes_part(node)) fleet_.inserted(node)->took_part = true;
   if (std::exchange(fleet_.inserted(node)->served, true)) return;
   cluster_.verdict().evaluated("admission");
-  if (!fleet_.misses_a_disk(node)) return;
+  if (!fleet_.misses_a_member(node)) return;
   cluster_.verdict().safety(
       "admission", fmt::format("node {} serves on a new disk, but was never replaced", node));
 }

@@ -60,8 +60,10 @@ std::vector<uint32_t> Fleet::contacts() const {
   return connected.empty() ? others : connected;
 }
 
-bool Fleet::misses_a_disk(uint32_t node) const {
-  return !std::ranges::all_of(places_.at(node).former, &FleetDisk::given_up);
+bool Fleet::misses_a_member(uint32_t node) const {
+  return std::ranges::any_of(places_.at(node).former, [](const DiskPtr& disk) {
+    return disk->took_part && !disk->given_up;
+  });
 }
 
 bool Fleet::is_blank(uint32_t node) {

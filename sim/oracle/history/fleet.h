@@ -51,8 +51,9 @@ class Fleet {
   bool is_last_member(uint32_t node) const;
   bool is_cut_off(uint32_t node) const { return places_.at(node).side != 0; }
   bool is_throttled() const { return catch_up_bytes_per_s_ != 0; }
-  // Whether it has lost a disk that the operator has not given up.
-  bool misses_a_disk(uint32_t node) const;
+  // Whether it has lost a disk that has taken part, and that the operator has not given up. Any
+  // other has not used up the last replacement.
+  bool misses_a_member(uint32_t node) const;
   // Whether it was replaced, and has had no disk since.
   bool expects_disk(uint32_t node) const { return places_.at(node).expects_disk; }
   // Whether its data directory has no superblock.
