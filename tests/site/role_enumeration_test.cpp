@@ -192,6 +192,21 @@ TEST(RoleEnumeration, ADetachmentEndsWithTheNextEnrolment) {
   EXPECT_EQ(world.record(1).owner, world.record(0).owner);
 }
 
+// Until then the former primary may have sent to them.
+TEST(RoleEnumeration, EachWayOfFencingMakesTheSuccessorCheckItsDestinations) {
+  ThreeClusters promoted;
+  promoted.command(1, begin_promotion);
+  promoted.drive(1, Answer::kArrives);
+  std::vector<ThreeClusters> worlds(3, promoted);
+  worlds[0].drive(1, Answer::kArrives);
+  worlds[1].greet(1, promoted.record(1).pair, Answer::kArrives);
+  worlds[2].follow(0, 1, Answer::kArrives);
+  for (const ThreeClusters& world : worlds) {
+    EXPECT_FALSE(world.takes_writes(0));
+    EXPECT_EQ(world.record(1).takeovers, promoted.record(1).takeovers + 1);
+  }
+}
+
 // Too slow for CI. Run it with --gtest_also_run_disabled_tests.
 TEST(RoleEnumeration, DISABLED_LongerHistories) {
   search_roles(10, /*with_copy=*/false);

@@ -215,6 +215,20 @@ TEST_F(TwoSites, APromotedSiteCountsAboveTheWritesThatItNeverGot) {
   EXPECT_GT(standby_.get("a").object->version, before_fencing);
 }
 
+TEST_F(TwoSites, APromotionRightAfterASwitchCountsAboveTheOtherSite) {
+  stage(end_of_log());
+  publish();
+  const WallTime now = at(0) + 1000h;
+  const LogMark start = standby_.shard.position().at;
+  primary_.run(SetSite{kRevision + 1, SiteRole::kFrozen, kFirstEpoch, 0}, {}, now);
+  primary_.run(SetSite{kRevision + 2, SiteRole::kStandby, kFirstEpoch + 1, 1, start}, {}, now);
+  standby_.run(SetSite{kRevision + 1, SiteRole::kPrimary, kFirstEpoch + 1, 1}, {}, now);
+  const uint64_t lost = write_in_new_term(standby_, now + 1s);
+  primary_.run(SetSite{kRevision + 3, SiteRole::kAlone, kFirstEpoch + 2, 1}, {}, now + 2s);
+  primary_.run(put("a", ""), {}, now + 2s);
+  EXPECT_GT(primary_.get("a").object->version, lost);
+}
+
 TEST_F(TwoSites, ElectionsAfterATakeoverDoNotUseUpTheNextMargin) {
   stage(end_of_log());
   publish();
