@@ -7,6 +7,7 @@
 
 #include "base/search.h"
 #include "base/text/text.h"
+#include "shard/consumers/types.h"
 #include "shard/large/codec.h"
 #include "shard/read_value.h"
 #include "shard/tiers/types.h"

@@ -18,6 +18,14 @@ constexpr size_t kMaxKeysOffered = 256;
 // If writes are faster than the transfer, further rounds would not get shorter.
 constexpr int kMaxRounds = 8;
 
+// Waits until the limit would let further bytes pass. False: it did so at once, or the node stops.
+bool waited_for_rate_limit(Services& services, Cancellation* stop) {
+  const Instant began = services.runtime.clock().now();
+  const Status passed =
+      services.snapshots.pass(services.runtime, 0, services.options.snapshot_bytes_per_s, stop);
+  return passed.ok() && services.runtime.clock().now() - began > 1ms;
+}
+
 size_t bytes_of(const SnapshotPart::Row& row) {
   return row.key.size() + row.value.size() + 16;
 }
@@ -111,6 +119,11 @@ bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
   Result<LogIndex> sent = Status(Code::kCancelled);
+  // At the rate limit, a further transfer only makes the others slower, and the log may then outrun
+  // all of them for ever. So a learner waits. A voter does not, because commits may need it.
+  while (!sending_.empty() && wanted_still(wanted) && !core_.members().votes(wanted.peer) &&
+         waited_for_rate_limit(services_, loop_.stopping())) {
+  }
   Semaphore& turns = loop_.snapshot_turns(wanted.peer);
   if (turns.acquire(1).ok()) {
     if (wanted_still(wanted)) sent = send_all(wanted);
