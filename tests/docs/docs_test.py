@@ -2,8 +2,8 @@
 """The pages against the tree: what they name is there, and what is there is named.
 
 One title a page; links and paths lead somewhere; every setting, metric, flag, scenario key, fault,
-checker, exit code and error is on its page, and nothing that is gone still is; the room table of
-ARCHITECTURE is that of tools/layers.toml; every page is in its index, and every mutant in its table.
+checker, exit code and error is on its page, and nothing that is gone still is; the rooms of
+src/README.md are those of tools/layers.toml; every page is in its index, and every mutant in its table.
 """
 
 import glob
@@ -27,6 +27,7 @@ GUIDES = tuple(f"docs/{name}.md" for name in (
     "SSO", "AUDIT", "CAPACITY", "HEALTH", "KEYS", "PRODUCTION", "SITES", "REMOTES", "REPLICATION", "TIERS",
     "SETUP"))
 MUTANTS = "scenarios/mutants/README.md"
+SOURCE_MAP = "src/README.md"
 FENCE = re.compile(r"^(?:    |```)")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 CODE = re.compile(r"`([^`\n]+)`")
@@ -49,7 +50,7 @@ class Tree:
         return bool(glob.glob(full)) if "*" in path else os.path.exists(full)
 
     def pages(self):
-        outside = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", MUTANTS)
+        outside = ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", MUTANTS, SOURCE_MAP)
         found = [name for name in outside if self.exists(name)]
         for directory, _, names in sorted(os.walk(os.path.join(self.root, "docs"))):
             found += [os.path.relpath(os.path.join(directory, name), self.root)
@@ -216,12 +217,10 @@ class Tree:
         yield from self.missing(page, text.replace("`?", "`"), "subresource", re.findall(r'"([\w-]+)"', refused))
 
     def rooms(self):
-        page = "docs/ARCHITECTURE.md"
+        page = SOURCE_MAP
         rows = tomllib.loads(self.read("tools/layers.toml"))["rooms"]
         there = {room for room, row in rows.items() if "part_of" not in row}
-        text = self.read(page)
-        section = text[text.index("## Rooms"):text.index("\n## ", text.index("## Rooms") + 1)]
-        table = dict(re.findall(r"^\| `([a-z0-9/]+)` \| (.*) \|$", section, re.MULTILINE))
+        table = dict(re.findall(r"^\| `([a-z0-9/]+)` \| (.*) \|$", self.read(page), re.MULTILINE))
         yield from self.both_ways(page, "room", there, set(table))
         for room, what in sorted(table.items()):
             empty = room not in TOP and not any(True for _ in self.sources(os.path.join("src", room)))
@@ -273,6 +272,7 @@ class Planted(unittest.TestCase):
         self.assert_finds("links", good)
         self.assert_finds("links", {**good, "docs/B.md": "# B\n[gone](C.md) [no](A.md#nowhere)\n"},
                           "C.md leads nowhere", "no such heading")
+        self.assert_finds("links", {**good, SOURCE_MAP: "[a](../docs/A.md) [gone](A.md)"}, "to A.md leads nowhere")
 
     def test_indexes(self):
         files = {"docs/README.md": "[a](A.md)", "docs/A.md": "", "docs/decisions/README.md": "",
@@ -317,9 +317,9 @@ class Planted(unittest.TestCase):
 
     def test_rooms(self):
         files = {"tools/layers.toml": "[rooms.a]\nmay = []\n[rooms.b]\nmay = []\n[rooms.c]\npart_of = 'a'\nmay = []\n",
-                 "src/a/a.h": "", "docs/ARCHITECTURE.md": "## Rooms\n| `a` | x |\n| `b` | reserved: y |\n\n## End\n"}
+                 "src/a/a.h": "", SOURCE_MAP: "## Upper\n| `a` | x |\n\n## Lower\n| `b` | reserved: y |\n"}
         self.assert_finds("rooms", files)
-        files["docs/ARCHITECTURE.md"] = "## Rooms\n| `a` | reserved: x |\n| `d` | reserved: y |\n\n## End\n"
+        files[SOURCE_MAP] = "| `a` | reserved: x |\n| `d` | reserved: y |\n"
         self.assert_finds("rooms", files, "room b is not described", "no room d", "room a has code")
 
 
