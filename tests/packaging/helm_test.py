@@ -136,6 +136,10 @@ class Chart(unittest.TestCase):
                          {"setup.toml": ODD_TEXT, "a.json": ODD_TEXT})
         self.assertEqual(len({str(each["StatefulSet", "drumlin"]["spec"]["template"]) for each in rendered}), 3)
 
+    def test_the_cluster_may_assign_the_user(self) -> None:
+        context = manifests.pod(chart("assignedUser=true"))["securityContext"]
+        self.assertEqual(set(context), {"runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"})
+
     def test_values_for_production_arrive(self) -> None:
         there = chart(*PRODUCTION, "serviceAccount.annotations.a=b", "service.annotations.c=d", "podAnnotations.e=f",
                       "ingress.annotations.g=h", "affinity.nodeAffinity.x=y", "serviceMonitor.enabled=true",

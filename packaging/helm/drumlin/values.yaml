@@ -97,6 +97,8 @@ tolerations: []
 affinity: {}
 priorityClassName: ""
 podAnnotations: {}
+# True if the cluster assigns the user and the fsGroup of pods, as OpenShift does. Otherwise both are 10001.
+assignedUser: false
 
 # Whether nodes also listen on IPv6, and services have all address families of the cluster. Required if pods have only
 # IPv6 addresses.
