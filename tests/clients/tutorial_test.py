@@ -44,7 +44,7 @@ class Step:
 
     @property
     def exit_codes(self) -> tuple[int, ...]:
-        if self.command.startswith("drumlin-sim"):
+        if self.command.split()[0].endswith("drumlin-sim"):
             return 0, INCONCLUSIVE
         return (1,) if "The cluster is NOT healthy." in self.output else (0,)
 
@@ -169,7 +169,8 @@ class Transcripts(unittest.TestCase):
         return printed
 
     def test_readme(self) -> None:
-        self.follow("README.md")
+        run, replay = re.findall(r'"trace_hash":"(\w+)"', self.follow("README.md"))
+        self.assertEqual(run, replay)
 
     def test_tutorial(self) -> None:
         run, replay = re.findall(r'"trace_hash":"(\w+)"', self.follow("docs/TUTORIAL.md"))[:2]
