@@ -45,11 +45,22 @@ target_include_directories(drumlin_flags INTERFACE
 # SYSTEM: generated code is not held to our warnings.
 target_include_directories(drumlin_flags SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/generated)
 
-# x86-64-v2 covers SSE4.2; the libraries pick wider instructions at run time.
-include(CheckCXXCompilerFlag)
-check_cxx_compiler_flag(-march=x86-64-v2 DRUMLIN_HAS_X86_64_V2)
-if(DRUMLIN_HAS_X86_64_V2)
+# Each new compiler has new warnings, which must not fail a user's build.
+if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12\\.2|Clang 14)\\."
+   OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
+endif()
+
+# The least processor has a CRC instruction (src/host/processor_check.cpp). Wider ones are picked at run time.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   target_compile_options(drumlin_flags INTERFACE -march=x86-64-v2)
+  # From GCC 13 on -O2 implies these, and files with -O1 would refuse the precompiled header.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    target_compile_options(drumlin_flags INTERFACE -munroll-only-small-loops -mvzeroupper)
+  endif()
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  # Characters and floating point behave as on x86, because replicas on both must compute the same.
+  target_compile_options(drumlin_flags INTERFACE -march=armv8-a+crc -fsigned-char -ffp-contract=off)
 endif()
 
 set(DRUMLIN_SANITIZE "" CACHE STRING "address,undefined | thread | empty")

@@ -97,7 +97,7 @@ drumlin_room(
 get_property(counted GLOBAL PROPERTY DRUMLIN_COUNTED_OBJECTS)
 add_executable(drumlin-sim cli/main.cpp ${counted})
 set_target_properties(drumlin-sim PROPERTIES ENABLE_EXPORTS ON)  # for --mutant
-target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb CLI11::CLI11)
+target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
 # As in the daemon. Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
   target_link_libraries(drumlin-sim PRIVATE ${DRUMLIN_JEMALLOC})

@@ -186,7 +186,8 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
             continue
         why = case.find("skipped")
         if why is not None and why.get("message", "").startswith("SKIP_RETURN_CODE"):
-            run.notes.append(f"SKIPPED: {test.name}{suffix}, its output says why")
+            said = (case.findtext("system-out") or "").strip().rpartition("\n")[2]
+            run.notes.append(f"SKIPPED: {test.name}{suffix}: {said[:200]}")
             continue
         run.outcomes.append(Outcome(test.name + suffix, float(case.get("time") or 0), case.get("status") == "run",
                                     case.findtext("system-out") or ""))
@@ -249,6 +250,18 @@ def steps(name: str, *words: str) -> Callable[[Run], None]:
     return lambda run: step(run, name, words)
 
 
+def platform(name: str) -> Callable[[Run], None]:
+    def run_there(run: Run) -> None:
+        if os.geteuid() != 0:
+            run.notes.append(f"SKIPPED: {name}: only root can make its root file system")
+            return
+        configure("release")
+        build("release", ["drumlin"], run.jobs)
+        step(run, name, ["tools/platform", name])
+
+    return run_there
+
+
 def in_work(rooms: set[str]) -> Callable[[Test], bool]:
     return lambda test: "check" in test.labels or ("core" in test.labels and bool(test.labels & rooms))
 
@@ -300,6 +313,10 @@ PARTS = {
     "lint": Part(450, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
     "soak": Part(3800, "an hour of checked load on real nodes, under partitions and kills",
                  suites("release", labelled("soak"), "a soak"), in_turn=False),
+    "debian13": Part(1500, "the usual tests on a bare Debian 13, and its server on this one's data",
+                     platform("debian13"), in_turn=False),
+    "arm64": Part(700, "the server for 64-bit ARM under qemu, with real clients and beside x86 nodes",
+                  platform("arm64"), in_turn=False),
 }
 
 

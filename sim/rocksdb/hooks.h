@@ -15,7 +15,7 @@
 //                                      leaves the block cache, and when a memtable is full. Returns
 //                                      the requested size for new[] (which is wrapped for that), and
 //                                      a constant for other blocks: objects and handles of the cache
-// The first, second and fourth are names of RocksDB 7.8.3 within the static library; self_test()
+// The first, second and fourth are names of RocksDB within the static library; self_test()
 // (rocksdb.h) checks that they match.
 #pragma once
 

@@ -199,21 +199,18 @@ Result<std::unique_ptr<kv::Kv>> open_rocksdb(Runtime& runtime, kv::RocksOptions 
 }
 
 Status self_test() {
-  const auto context = [](Status status) {
-    return status.with_context(fmt::format(
-        "the simulator needs RocksDB 7.8.3 as Debian 12 packages it (librocksdb-dev 7.8.3-2, the "
-        "static library); this is {}",
-        rocksdb::GetRocksVersionAsString()));
-  };
-  if (rocksdb::GetRocksVersionAsString() != "7.8.3") {
-    return context({Code::kUnsupported, "another version was linked"});
-  }
   World world(1);
   Machine& machine = world.add_machine(NodeId(1));
   Status status(Code::kUnsupported, "the self-test did not end");
   machine.boot([&](Runtime& runtime) { runtime.offload([&] { status = try_hooks(runtime); }); });
   world.run_until([&] { return !machine.running(); }, world.now() + 1h);
-  return context(status);
+  return status.with_context(fmt::format(
+      "the simulator's hooks do not fit RocksDB {}; they fit the static libraries of 7.8 and 9.10",
+      rocksdb::GetRocksVersionAsString()));
+}
+
+std::string rocksdb_version() {
+  return rocksdb::GetRocksVersionAsString();
 }
 
 }  // namespace drumlin::sim

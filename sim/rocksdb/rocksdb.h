@@ -32,4 +32,7 @@ Result<std::unique_ptr<kv::Kv>> open_rocksdb(Runtime& runtime, BlockingDisk& dis
 // linked. Takes some milliseconds.
 Status self_test();
 
+// Versions read and write differently, so a run repeats only with the same one.
+std::string rocksdb_version();
+
 }  // namespace drumlin::sim

@@ -28,6 +28,7 @@
 #include "sim/oracle/supervision.h"
 #include "sim/oracle/survivor_drill.h"
 #include "sim/plan/draw_drill.h"
+#include "sim/rocksdb/rocksdb.h"
 #include "sim/run/schedules.h"
 #include "sim/workload/admin/iam_workload.h"
 #include "sim/workload/admin/views_workload.h"
@@ -631,6 +632,8 @@ std::string Report::to_json(double wall_s, const std::string& replay) const {
   out["simulated_s"] = simulated_s;
   out["wall_s"] = wall_s;
   out["replay"] = replay;
+  out["rocksdb"] = rocksdb_version();
+  out["compiler"] = __VERSION__;
   return json::serialize(out);
 }
 

@@ -40,8 +40,8 @@ Status translate_for_bucket(const KvCall& call, const std::string& bucket, const
   if (why.ok()) return {};
   const bool is_namespace = shard::is_namespace(bucket);
   const std::string named = is_namespace
-                                ? "namespace " + api::quoted(shard::namespace_of_bucket(bucket))
-                                : "bucket " + api::quoted(bucket);
+                                ? "namespace " + api::in_quotes(shard::namespace_of_bucket(bucket))
+                                : "bucket " + api::in_quotes(bucket);
   if (why.is(Code::kNotFound)) {
     return call.refuse(404, is_namespace ? "NoSuchNamespace" : "NoSuchBucket",
                        "there is no " + named);

@@ -1,4 +1,5 @@
-drumlin_room(NAME host DEPS base runtime observe LIBS Threads::Threads)
+drumlin_room(NAME host DEPS base runtime observe EXCEPT processor_check.cpp LIBS Threads::Threads)
+add_library(processor_check OBJECT processor_check.cpp)
 
 # The one room with threads: clang proves its locking (mutex.h).
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang)

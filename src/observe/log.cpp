@@ -23,7 +23,7 @@ bool is_ascii(char c) {
 std::string raw_quoted(std::string_view text) {
   return boost::json::serialize(boost::json::string_view(text.data(), text.size()));
 }
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   if (std::all_of(text.begin(), text.end(), is_ascii)) return raw_quoted(text);
   return escape_controls(raw_quoted(json_safe(text)));
 }
@@ -32,7 +32,7 @@ std::string shown(const Field::Value& value) {
   return std::visit(
       [](const auto& v) -> std::string {
         if constexpr (std::is_same_v<std::decay_t<decltype(v)>, std::string_view>) {
-          return quoted(v);
+          return in_quotes(v);
         } else {
           return fmt::format("{}", v);
         }
@@ -100,7 +100,7 @@ void Log::emit(Level level, std::string_view area, std::string_view message,
                std::initializer_list<Field> fields) const {
   std::string line = fmt::format(R"({{"ts":"{}","level":"{}","node":{},"area":"{}","msg":{})",
                                  rfc3339(clock_.wall()), kLevelNames[static_cast<size_t>(level)],
-                                 node_.value(), area, quoted(message));
+                                 node_.value(), area, in_quotes(message));
   std::vector<std::string> names = {"ts", "level", "node", "area", "msg"};
   for (const Field& field : fields) {
     names.push_back(unused_name(field.name, names));

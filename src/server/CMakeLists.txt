@@ -37,7 +37,7 @@ drumlin_use_precompiled(drumlin_main drumlin_headers)
 file(CONFIGURE OUTPUT empty.cpp CONTENT "")
 add_executable(drumlin ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
 get_property(hot_rooms GLOBAL PROPERTY DRUMLIN_HOT_ROOMS)
-target_link_libraries(drumlin PRIVATE ${hot_rooms} drumlin_main)
+target_link_libraries(drumlin PRIVATE ${hot_rooms} drumlin_main processor_check)
 # Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
   target_sources(drumlin PRIVATE allocator_options.cpp)

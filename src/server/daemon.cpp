@@ -6,6 +6,7 @@
 
 #include "base/text/text.h"
 #include "cli/admin/apply.h"
+#include "host/certificates.h"
 #include "host/cgroups.h"
 #include "host/files/link_watch.h"
 #include "host/files/mounts.h"
@@ -173,7 +174,7 @@ int check_daemon(const Settings& settings) {
   auto created = host::Host::create({});  // without the data directory, which a node may be using
   if (!created.ok()) return complain(created.status());
   node::Hooks hooks;
-  hooks.read_file = host::read_file;
+  hooks.read_file = host::read_configured_file;
   hooks.log = [sink = host::stderr_log_sink()](observe::Level level, std::string_view line) {
     if (level >= observe::Level::kWarn) sink(level, line);
   };
@@ -212,7 +213,7 @@ int run_daemon(const Settings& settings) {
   if (!sink.ok()) return complain(sink.status());
   hooks.log = std::move(*sink);
   hooks.version = kVersion;
-  hooks.read_file = host::read_file;
+  hooks.read_file = host::read_configured_file;
   hooks.open_file = host::open_file;
   hooks.process_usage = host::process_usage;
   node::Node* running = nullptr;

@@ -32,7 +32,8 @@ Status may_read_values(const KvCall& call, std::string_view bucket, uint64_t own
       continue;
     return {Code::kPermissionDenied,
             "values=true needs the permission kv:GetValue, which you lack for the key " +
-                api::quoted(observe::json_safe(key)) + ": follow a narrower prefix, or no values"};
+                api::in_quotes(observe::json_safe(key)) +
+                ": follow a narrower prefix, or no values"};
   }
   return {};
 }

@@ -24,7 +24,7 @@ using shard::kMaxValueBytes;
 inline constexpr std::string_view kValueTooLarge =
     "a value has at most 1048576 bytes (1 MiB): keep larger ones as objects of the S3 API";
 
-inline std::string quoted(std::string_view text) {
+inline std::string in_quotes(std::string_view text) {
   return "\"" + std::string(text) + "\"";
 }
 inline constexpr uint64_t kMaxTtlMs = 3'153'600'000'000;  // a hundred years

@@ -27,12 +27,12 @@ std::vector<std::string_view> all_operations() {
 Status KvCall::translate_for_namespace(const Status& outcome) const {
   if (outcome.is(Code::kNotFound)) {
     return refuse(404, "NoSuchNamespace",
-                  "there is no namespace " + quoted(name) + ": create it with PUT " +
+                  "there is no namespace " + in_quotes(name) + ": create it with PUT " +
                       std::string(kKvPath) + "/" + name);
   }
   if (outcome.is(Code::kPermissionDenied)) {
     return refuse(403, "Forbidden",
-                  "the namespace " + quoted(name) + " is another user's" +
+                  "the namespace " + in_quotes(name) + " is another user's" +
                       (who.rights ? ", or your policies do not allow this" : ""));
   }
   return translate(outcome);

@@ -135,7 +135,7 @@ Result<Response> create_namespace(const KvCall& call) {
   DRUMLIN_ASSIGN(const auto record, call.ask(read_action, store::GetBucket{call.bucket}));
   if (*partitions != 0 && record.partitions != *partitions) {
     return call.refuse(409, "AlreadyExists",
-                       "the namespace " + quoted(call.name) + " is there, with " +
+                       "the namespace " + in_quotes(call.name) + " is there, with " +
                            std::to_string(record.partitions) +
                            " partitions; their number never changes");
   }
@@ -147,7 +147,7 @@ Result<Response> delete_namespace(const KvCall& call) {
   const Status gone = call.ask(store::DeleteBucket{call.bucket}).status();
   if (gone.is(Code::kFailedPrecondition)) {
     return call.refuse(409, "NotEmpty",
-                       "the namespace " + quoted(call.name) + " has keys: delete them first");
+                       "the namespace " + in_quotes(call.name) + " has keys: delete them first");
   }
   DRUMLIN_TRY(gone);
   return no_content();

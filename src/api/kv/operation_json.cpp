@@ -86,7 +86,7 @@ Status too_many_operations() {
 
 Status set_namespace(std::string_view name, std::string& bucket) {
   // Names that begin with a dot are reserved for the cluster.
-  if (name.front() == '.') return wrong("no namespace has the name " + quoted(name));
+  if (name.front() == '.') return wrong("no namespace has the name " + in_quotes(name));
   bucket = shard::bucket_of_namespace(name);
   return {};
 }
@@ -100,10 +100,10 @@ Status parse_place(const json::object& from, std::string& bucket, std::string& k
     return wrong("each operation needs a \"key\" of 1 to 1024 bytes without a zero byte");
   }
   if (!name.empty() && !bucket.empty()) {
-    return wrong("key " + api::quoted(key) +
+    return wrong("key " + api::in_quotes(key) +
                  " is in a \"namespace\" or in a \"bucket\", not in both");
   }
-  if (shard::is_namespace(bucket)) return wrong("no bucket has the name " + api::quoted(bucket));
+  if (shard::is_namespace(bucket)) return wrong("no bucket has the name " + api::in_quotes(bucket));
   return name.empty() ? Status() : set_namespace(name, bucket);
 }
 
@@ -133,7 +133,7 @@ Status parse_condition(const json::object& from, shard::Precondition& out) {
 Status parse_value(const json::object& from, bool text, store::Operation& out) {
   std::string value(string_in(from, "value"));
   if (!text && !base64_decode(string_in(from, "value_base64"), value)) {
-    return wrong("\"value_base64\" of key " + api::quoted(out.key) + " is no Base64");
+    return wrong("\"value_base64\" of key " + api::in_quotes(out.key) + " is no Base64");
   }
   if (value.size() > kMaxValueBytes)
     return {Code::kTooLarge, Reason::kValueTooLarge, kValueTooLarge};
@@ -160,7 +160,7 @@ bool printable(std::string_view text) {
 // S3 clients receive each entry as the header x-amz-meta-NAME.
 Status parse_metadata(const json::object& metadata, store::Operation& out) {
   if (is_of_value(out)) {
-    return wrong("the value of key " + api::quoted(out.key) +
+    return wrong("the value of key " + api::in_quotes(out.key) +
                  " has no metadata: only objects have");
   }
   std::set<std::string> names;
@@ -171,17 +171,18 @@ Status parse_metadata(const json::object& metadata, store::Operation& out) {
       return is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
     });
     if (!sound)
-      return wrong("the name " + api::quoted(name) + " in \"metadata\" cannot be a header");
+      return wrong("the name " + api::in_quotes(name) + " in \"metadata\" cannot be a header");
     if (!printable(value.get_string())) {
-      return wrong("\"metadata\": " + api::quoted(name) +
+      return wrong("\"metadata\": " + api::in_quotes(name) +
                    " must be a string without control characters");
     }
     name = lower(name);
     // A client that copied the object with its metadata would have it unpacked.
     if (name == "snowball-auto-extract")
-      return wrong("the name " + api::quoted(name) + " in \"metadata\" is reserved: use another");
+      return wrong("the name " + api::in_quotes(name) +
+                   " in \"metadata\" is reserved: use another");
     if (!names.insert(name).second) {
-      return wrong("\"metadata\" has " + api::quoted(name) + " twice: its names have no case");
+      return wrong("\"metadata\" has " + api::in_quotes(name) + " twice: its names have no case");
     }
     out.attributes.user.emplace_back(std::move(name), value.get_string());
   }
@@ -192,7 +193,7 @@ Status parse_metadata(const json::object& metadata, store::Operation& out) {
 Status parse_addition(const json::object& from, store::Operation& out) {
   out.add = add_decimals(string_in(from, "add"), "0").value_or("");
   if (!out.add.empty()) return {};
-  return wrong("\"add\" of key " + api::quoted(out.key) +
+  return wrong("\"add\" of key " + api::in_quotes(out.key) +
                " must be a decimal number of at most 36 digits, such as 1, -5 or \"0.25\"");
 }
 
@@ -215,7 +216,7 @@ Status parse_write(const json::object& from, store::Operation& out) {
   for (const std::string_view each : kWays) {
     if (!from.contains(each)) continue;
     if (!way.empty() || deletes) {
-      return wrong("key " + api::quoted(out.key) +
+      return wrong("key " + api::in_quotes(out.key) +
                    " has several of \"value\", \"value_base64\", \"add\", \"copy_from\", "
                    "\"move_from\" and "
                    "\"delete\"");
@@ -230,7 +231,7 @@ Status parse_write(const json::object& from, store::Operation& out) {
     DRUMLIN_TRY(parse_source(from.at(way).get_object(), way == "move_from", out));
   const std::string_view type = string_in(from, "content_type");
   if (!printable(type)) {
-    return wrong("\"content_type\" of key " + api::quoted(out.key) + " has control characters");
+    return wrong("\"content_type\" of key " + api::in_quotes(out.key) + " has control characters");
   }
   if (!type.empty()) out.attributes.headers.emplace_back("Content-Type", type);
   if (const json::value* const metadata = from.if_contains("metadata"))
@@ -246,14 +247,14 @@ Status parse_write(const json::object& from, store::Operation& out) {
   }
   const bool described = out.replaces_metadata || !out.attributes.headers.empty();
   if (described && deletes) {
-    return wrong("key " + api::quoted(out.key) + " is deleted: it takes no description");
+    return wrong("key " + api::in_quotes(out.key) + " is deleted: it takes no description");
   }
   if (out.kind == Kind::kCheck && described) out.kind = Kind::kDescribe;
   return {};
 }
 
 Status wrong_in(std::string_view list, const store::Operation& op, std::string_view why) {
-  return wrong(std::string(list) + ", key " + api::quoted(op.key) + ": " + std::string(why));
+  return wrong(std::string(list) + ", key " + api::in_quotes(op.key) + ": " + std::string(why));
 }
 
 bool is_check(const store::Operation& op) {
@@ -292,7 +293,7 @@ Result<store::RangeOperation> parse_range(std::string_view list, const json::obj
   for (const auto& member : from) {
     const bool unset = member.value().is_bool() && !member.value().get_bool();
     if (unset || fits_range(list, member.key())) continue;
-    return wrong("a range of a namespace has no " + api::quoted(member.key()) + " here");
+    return wrong("a range of a namespace has no " + api::in_quotes(member.key()) + " here");
   }
   store::RangeOperation out;
   DRUMLIN_ASSIGN(out.kind, kind_of_range(list, from));
@@ -319,11 +320,11 @@ Result<store::RangeOperation> parse_range(std::string_view list, const json::obj
 Status check_fields_of_key(const json::object& from, const store::Operation& op) {
   for (const auto& member : from) {
     if (std::ranges::count(kFieldsOfRanges, std::string_view(member.key())) == 0) continue;
-    return wrong("key " + api::quoted(op.key) + " has " + api::quoted(member.key()) +
+    return wrong("key " + api::in_quotes(op.key) + " has " + api::in_quotes(member.key()) +
                  ", which is for ranges: those have a \"prefix\" instead of a \"key\"");
   }
   if (is_of_value(op) || (op.add.empty() && !from.contains("created"))) return {};
-  return wrong("\"add\" and \"created\" are for namespaces, and key " + api::quoted(op.key) +
+  return wrong("\"add\" and \"created\" are for namespaces, and key " + api::in_quotes(op.key) +
                " is in a bucket");
 }
 
@@ -388,7 +389,7 @@ Status OperationsReader::add_range(std::string_view list, const json::object& it
   auto range = parse_range(list, item);
   const std::string prefix(string_in(item, "prefix"));
   if (!range.ok())
-    return range.status().with_context(std::string(list) + ", prefix " + api::quoted(prefix));
+    return range.status().with_context(std::string(list) + ", prefix " + api::in_quotes(prefix));
   if (out_.ranges.size() == kMaxRanges ||
       (list == "reads" && out_.ranges_of(list) == kMaxRangesRead))
     return {Code::kTooLarge, "a transaction has at most 100 ranges, and reads at most 16"};
@@ -457,7 +458,7 @@ Result<Operations> OperationsReader::finish() {
   const std::string_view space = string_in(request, "namespace");
   if (!needs_namespace_.empty()) {
     if (space.empty()) {
-      return wrong("say where the key " + api::quoted(needs_namespace_) +
+      return wrong("say where the key " + api::in_quotes(needs_namespace_) +
                    " is: \"namespace\" or \"bucket\"");
     }
     std::string bucket;

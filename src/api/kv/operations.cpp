@@ -311,7 +311,7 @@ Refusal why_refused(const Operations& parsed, const store::Transacted& done) {
     const shard::OperationResult& result = done.results[i];
     if (result.code == Code::kOk) continue;
     const store::Operation op = all.at(i);
-    const std::string key = api::quoted(op.from && !op.when.any() ? op.from->key : op.key);
+    const std::string key = api::in_quotes(op.from && !op.when.any() ? op.from->key : op.key);
     std::string why = "key " + key + " has version " + std::to_string(result.version);
     if (op.when.created)
       why += ", and must have been created at " + std::to_string(*op.when.created);
@@ -326,7 +326,7 @@ Refusal why_refused(const Operations& parsed, const store::Transacted& done) {
     const store::RangeOperation& range = parsed.ranges[i];
     return {shard::Detail::kCondition,
             fmt::format("nothing was done: the range with the prefix {} {}",
-                        api::quoted(range.list.prefix),
+                        api::in_quotes(range.list.prefix),
                         range.kind == Kind::kDigest   ? "has changed"
                         : range.kind == Kind::kAbsent ? "has keys"
                                                       : "has no keys")};

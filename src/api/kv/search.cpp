@@ -75,7 +75,7 @@ Result<std::vector<shard::IndexRange>> ranges_in(const BucketQuery& query,
     for (const shard::IndexSpec& spec : specs) {
       if (spec.name == name) return &out.emplace_back(shard::IndexRange{spec});
     }
-    return bad_search("there is no index " + api::quoted(name) + ": GET /v1/indexes lists them");
+    return bad_search("there is no index " + api::in_quotes(name) + ": GET /v1/indexes lists them");
   };
   if (const std::string order = query.text("order"); !order.empty())
     DRUMLIN_TRY(range_of(order).status());

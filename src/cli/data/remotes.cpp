@@ -2,6 +2,7 @@
 
 #include <initializer_list>
 
+#include "host/certificates.h"
 #include "host/host.h"
 #include "host/operator.h"
 #include "tls/context.h"
@@ -20,14 +21,6 @@ Result<std::shared_ptr<const tls::Context>> load_trust(Runtime& runtime, const s
 std::string first_given(std::initializer_list<std::string> values) {
   for (const std::string& value : values) {
     if (!value.empty()) return value;
-  }
-  return {};
-}
-
-std::string system_certificates() {
-  for (const char* file : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (host::is_file(file)) return file;
   }
   return {};
 }
@@ -76,7 +69,7 @@ Result<transfer::Remote> other_remote(Runtime& runtime, const RemoteFlags& flags
   }
   if (!url.https) return remote;
   const std::string file = first_given({flags.ca_file, variables["AWS_CA_BUNDLE"],
-                                        variables["SSL_CERT_FILE"], system_certificates()});
+                                        variables["SSL_CERT_FILE"], host::system_certificates()});
   if (file.empty()) return bad_input("this system has no CA certificates: use --s3-ca FILE");
   DRUMLIN_ASSIGN(remote.tls, load_trust(runtime, file, Trust::kIssuer));
   return remote;

@@ -446,6 +446,10 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   table.block_cache = rocksdb::NewLRUCache(in.cache_bytes, /*num_shard_bits=*/0,
                                            /*strict_capacity_limit=*/false,
                                            /*high_pri_pool_ratio=*/0.3);
+  // Newer versions have other defaults, which neither older builds nor file_formats.h can read.
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
+  table.optimize_filters_for_memory = false;
   table.block_size = 8 * 1024;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;

@@ -30,7 +30,7 @@ Status parse_number(std::string_view text, T& out, std::string_view unit) {
 }
 
 // A TOML string: what would end it or is no character of one is escaped.
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     const auto n = static_cast<unsigned char>(c);
@@ -102,14 +102,14 @@ struct FieldPrinter {
   std::string operator()(T* field) const {
     return std::to_string(*field);
   }
-  std::string operator()(std::string* field) const { return quoted(std::string_view(*field)); }
+  std::string operator()(std::string* field) const { return in_quotes(std::string_view(*field)); }
   std::string operator()(bool* field) const { return *field ? "true" : "false"; }
   std::string operator()(Duration* field) const { return std::to_string(to_ms(*field)); }
   std::string operator()(NodeId* field) const { return field->to_string(); }
   std::string operator()(std::vector<std::string>* field) const {
     std::string out;
     for (const std::string_view item : *field)
-      out += (out.empty() ? "" : ", ") + quoted(item);
+      out += (out.empty() ? "" : ", ") + in_quotes(item);
     return "[" + out + "]";
   }
   std::string operator()(std::vector<node::Member>* field) const {
@@ -120,7 +120,7 @@ struct FieldPrinter {
            {std::pair("peer", member.peer), std::pair("s3", member.s3),
             std::pair("api", member.api)}) {
         if (!address.host.empty())
-          out += fmt::format(", {} = {}", name, quoted(std::string_view(address.to_string())));
+          out += fmt::format(", {} = {}", name, in_quotes(std::string_view(address.to_string())));
       }
       out += "}";
     }

@@ -1,0 +1,27 @@
+#include "host/certificates.h"
+
+#include "host/host.h"
+#include "host/operator.h"
+
+namespace drumlin::host {
+namespace {
+
+constexpr const char* kDebianCertificates = "/etc/ssl/certs/ca-certificates.crt";
+
+}  // namespace
+
+std::string system_certificates() {
+  for (const char* file : {kDebianCertificates, "/etc/pki/tls/certs/ca-bundle.crt",
+                           "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (is_file(file)) return file;
+  }
+  return {};
+}
+
+Result<std::string> read_configured_file(const std::string& path) {
+  const std::string found = path == kDebianCertificates ? system_certificates() : "";
+  return read_file(found.empty() ? path : found);
+}
+
+}  // namespace drumlin::host
