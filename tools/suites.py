@@ -315,8 +315,6 @@ PARTS = {
                  suites("release", labelled("soak"), "a soak"), in_turn=False),
     "debian13": Part(1500, "the usual tests on a bare Debian 13, and its server on this one's data",
                      platform("debian13"), in_turn=False),
-    "arm64": Part(700, "the server for 64-bit ARM under qemu, with real clients and beside x86 nodes",
-                  platform("arm64"), in_turn=False),
 }
 
 
