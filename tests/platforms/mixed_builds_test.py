@@ -27,7 +27,7 @@ class MixedBuilds(Drill):
         s3 = self.world.s3(retries=5)
         for key, size in objects.items():
             s3.put_object(Bucket="drill", Key=key, Body=body_of(key, size))
-        self.objects = self.objects | objects
+        self.objects.update(objects)
 
     def test_they_form_a_cluster_with_equal_replicas(self) -> None:
         self.fill(3, {"cluster.shards": "8"}, {})

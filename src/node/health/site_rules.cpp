@@ -31,7 +31,7 @@ void site_fenced(const Facts& facts, Findings& out) {
                  fmt::format("send clients to the new primary, run `drumlin admin site lost`, and "
                              "then `drumlin admin site follow {}`",
                              facts.site_peer),
-                 kNotReady});
+                 true});  // not ready
 }
 
 void site_not_fenced(const Facts& facts, Findings& out) {
