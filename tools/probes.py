@@ -31,6 +31,8 @@ RARE = {
     "buggify.remote.few_versions", "buggify.remote.short_scan_pages", "buggify.tier.small_parts",
     "replication.failed", "replication.gap", "replication.top_restored", "replication.deleted_during_copy",
     "replication.rechecked",
+    # No seed is known to reach these two; only tests/clients/site_forks_test.py tests them.
+    "site.body_of_other_site", "site.rights_outdated",
     "disk.store_stalls_a_leader", "sim.address_reused", "sim.displaced_node_removed",
     "clock.date_corrected", "clock.undecided",
     "node.kv_begun_anew", "raft.state_wanted", "replica.entries_lost", "replica.kv_damaged", "replica.state_lost",
