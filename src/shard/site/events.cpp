@@ -18,7 +18,7 @@ Result<Event> event_at(const kv::Cursor& row) {
   return event;
 }
 
-// If there is none, the result has the time and the version of the last entry.
+// If all events are acknowledged, the result has the time and the version of the last entry.
 Result<Event> first_unacknowledged(const kv::View& view, const Keys& keys, const State& state,
                                    uint64_t incarnation, const FeedCursor& acked) {
   const auto cursor = view.cursor(keys.event(incarnation, acked.index, 0),
