@@ -4,6 +4,7 @@
 
 #include "placement/disks.h"
 #include "placement/leaders.h"
+#include "placement/restart_rules.h"
 #include "placement/slots.h"
 
 namespace drumlin::membership {
@@ -51,8 +52,7 @@ std::vector<NodeId> ClusterState::plan_slots(uint32_t shard, coding::Scheme sche
 // The learners of a shard at rest have nothing that its voters have not acknowledged. So a sole
 // voter with a torn tail goes on without its learner, as a single node would.
 raft::Nodes ClusterState::witnesses_of(GroupId group) const {
-  const placement::ShardRecord& shard = parts_.registry.get().shards.at(group.value());
-  raft::Nodes out = shard.moving ? shard.holders : shard.voters;
+  raft::Nodes out = placement::possible_voters(parts_.registry.get().shards.at(group.value()));
   std::erase_if(out, [this](NodeId node) { return parts_.peer_disks.awaits_new_disk(node); });
   return out;
 }

@@ -27,6 +27,20 @@ Nodes removed_voters(const Registry& registry, Nodes voters, const Nodes& outgoi
   return voters;
 }
 
+const Nodes& possible_voters(const ShardRecord& record) {
+  return record.moving ? record.holders : record.voters;
+}
+
+bool depends_on_absent(const ShardRecord& record, const Nodes& lost, const Nodes& absent) {
+  const auto holds = [&](NodeId node) { return record.holders.contains(node); };
+  if (std::ranges::none_of(absent, holds)) return false;
+  const Nodes& voters = possible_voters(record);
+  const auto lost_voters = static_cast<size_t>(
+      std::ranges::count_if(lost, [&](NodeId node) { return voters.contains(node); }));
+  // During a move any one of them may be needed.
+  return record.moving ? lost_voters > 0 : 2 * lost_voters >= voters.size();
+}
+
 bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound) {
   const auto holds = [&](NodeId node) { return record.holders.contains(node); };
   return std::ranges::any_of(lost, holds) && std::ranges::any_of(unsound, holds);

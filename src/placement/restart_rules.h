@@ -15,6 +15,14 @@ Result<std::optional<ShardRestart>> plan_restart_in(const Registry& registry, ui
 // the entries that removed them. An election that needs them never ends, so only a restart helps.
 Nodes removed_voters(const Registry& registry, Nodes voters, const Nodes& outgoing);
 
+// The nodes that any replica's log may name as voters: a leader changes the members only after the
+// registry has the new target.
+const Nodes& possible_voters(const ShardRecord& record);
+
+// Whether only the `absent` nodes can tell if a shard without a leader needs the `lost` ones. The
+// logs of the others cannot, because they may lack a change of the voters.
+bool depends_on_absent(const ShardRecord& record, const Nodes& lost, const Nodes& absent);
+
 // Whether a shard without a leader may elect none before the `lost` disks are retired, because a
 // full election waits for them. `unsound`: the remaining nodes without a complete replica.
 bool waits_for_retirement(const ShardRecord& record, const Nodes& lost, const Nodes& unsound);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "placement/restart_rules.h"
 #include "tests/placement/moving_cluster.h"
 
 namespace drumlin::placement {
@@ -26,6 +27,23 @@ ReplicaView stateless(Copy copy, uint64_t term, uint64_t index, Nodes voters) {
 
 Result<std::optional<ShardRestart>> restart_of(const ShardViews& views, Duration now = {}) {
   return plan_restart(1, views, {NodeId(8), NodeId(9)}, WallTime(now));
+}
+
+TEST(Restarts, AnAbsentHolderIsNeededIfItsLogMayNameOtherVoters) {
+  const Nodes three = node_set({1, 2, 3});
+  ShardRecord record{{three, {}}, three, three};
+  EXPECT_FALSE(depends_on_absent(record, node_set({1}), node_set({3})));
+  EXPECT_TRUE(depends_on_absent(record, node_set({1, 2}), node_set({3})));
+  record.retarget({node_set({1}), {}});
+  EXPECT_TRUE(depends_on_absent(record, node_set({1}), node_set({3})));
+  EXPECT_FALSE(depends_on_absent(record, node_set({1}), node_set({4})));
+  EXPECT_FALSE(depends_on_absent(record, node_set({4}), node_set({3})));
+  record.retarget({node_set({4}), {}});
+  record.retarget({three, {}});  // the logs may still have either change
+  EXPECT_TRUE(depends_on_absent(record, node_set({4}), node_set({3})));
+  // The move has ended, but a replica that was down still names three voters.
+  record = {{node_set({1}), node_set({3})}, node_set({1}), three};
+  EXPECT_TRUE(depends_on_absent(record, node_set({1}), node_set({3})));
 }
 
 TEST(Restarts, AShardWithARemainingMajorityIsLeftAlone) {

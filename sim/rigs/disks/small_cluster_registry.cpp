@@ -26,8 +26,7 @@ const SmallCluster::Version* SmallCluster::intern(Registry registry) const {
   if (!is_new) return &found->second;
   require(Registry::decode(found->first).ok(), "a registry cannot be decoded");
   // As membership::ClusterState::witnesses_of().
-  const placement::ShardRecord& shard = registry.shards[0];
-  Nodes witnesses = shard.moving ? shard.holders : shard.voters;
+  Nodes witnesses = placement::possible_voters(registry.shards[0]);
   std::erase_if(witnesses, [&](NodeId id) { return placement::awaits_disk(registry, id); });
   found->second = {std::move(registry), shared_->versions.size(), std::move(witnesses)};
   return &found->second;

@@ -54,6 +54,19 @@ bool is_catalogue_stuck(const Registry& registry, const DiskSurvey& survey,
          placement::waits_for_retirement(registry.shards[kShard], plan.lost, unsound);
 }
 
+// Whether the plan holds whatever the absent nodes have, and needs nothing of them.
+bool can_do_without(const placement::Nodes& absent, const Registry& registry,
+                    const DiskSurvey& survey, const ShardRecovery::Plan& plan) {
+  for (uint32_t shard = 0; shard < registry.shards.size(); ++shard) {
+    if (plan.sources[shard] == NodeId()) return false;
+    if (!survey.is_led(shard) &&
+        placement::depends_on_absent(registry.shards[shard], plan.lost, absent)) {
+      return false;
+    }
+  }
+  return plan.restarts.empty();
+}
+
 // The shards that keep a majority of logs, but whose last intact state may be on a lost disk.
 size_t count_stateless(const Registry& registry, const DiskSurvey& survey,
                        const ShardRecovery::Plan& plan) {
@@ -94,8 +107,8 @@ Result<ShardRecovery::Plan> Replacement::weigh(const DiskSurvey& survey, Replace
   for (const auto& [node, why] : survey.absent)
     absent.insert(node);
   auto planned = parts_.recovery.plan({survey.named.begin(), survey.named.end()}, absent);
-  if (!absent.empty() && (!planned.ok() || !planned->restarts.empty() ||
-                          std::ranges::count(planned->sources, NodeId()) > 0)) {
+  if (!absent.empty() &&
+      (!planned.ok() || !can_do_without(absent, parts_.registry.get(), survey, *planned))) {
     return survey.refuse_absence("may have the newest copy of a shard without a majority");
   }
   if (!absent.empty() && !survey.is_led(shard::kCatalogueShard))
