@@ -20,7 +20,8 @@ std::string addresses_of_peer(const shard::SiteRecord& record) {
   std::string out;
   for (const std::string& url : record.peer)
     out += (out.empty() ? "" : " or ") + url;
-  return out;
+  // A directory from before the pairing is fenced without learning the address.
+  return out.empty() ? "an address that this cluster does not know" : out;
 }
 
 SiteGate::SiteGate(Runtime& runtime, ShardClient& shards, const replica::LocalReplicas& local,

@@ -14,6 +14,7 @@ void leave_out_newer_fields(shard::ChangeSite& change) {
   if (!change.record) return;
   change.record->owner = change.record->takeovers = change.record->pairings = 0;
   change.record->partner_fenced = false;
+  change.record->origin.clear();
 }
 
 }  // namespace

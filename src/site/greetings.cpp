@@ -14,34 +14,49 @@ constexpr Duration kGreetingPoll = 250ms;
 constexpr Duration kGreetPartnerEvery = 3s;
 constexpr Duration kGreetFormerSitesEvery = 15s;
 
-bool knows_pair(const shard::SiteView& site, const std::string& pair) {
-  return is_partner(site.record, pair) || find_former(site, pair) != nullptr;
-}
-
-// The answer may be older than this site's record, so the decision reads that again.
-Result<shard::SiteView> obey_greeting(Context& c, const std::string& pair, const Standing& other) {
-  DRUMLIN_ASSIGN(shard::SiteView site, c.read_site());
-  if (!knows_pair(site, pair))
-    return Status(Code::kFailedPrecondition, "it is no longer paired with this cluster");
+// Stores what follows from the other's standing, and applies it to `site`.
+Status obey_greeting(Context& c, shard::SiteView& site, const std::string& pair,
+                     const std::string& key, const Standing& other) {
+  const std::string id = c.settings.cluster_id();
+  if (!accepts_greeting(site, pair, id, other))
+    return {Code::kFailedPrecondition, "it is no longer paired with this cluster"};
   const uint64_t owner = site.record.owner;
-  auto change = react(site, pair, c.settings.cluster_id(), other, c.draw_owner());
+  auto change = react(site, pair, key, id, other, c.draw_owner());
   const bool fences = change && change->record && change->record->role == shard::SiteRole::kFenced;
-  if (!change || (site.level < shard::kFormerSites && !fences)) return site;
-  if (fences) c.runtime.probe("site.fenced_by_greeting");
+  if (!change || (site.level < shard::kFormerSites && !fences)) return {};
+  if (fences) {
+    c.runtime.probe("site.fenced_by_greeting");
+    // If neither site knows a common moment, `site lost` must list all objects.
+    if (change->cut->shards.empty()) change->cut->shards.resize(c.shards.shards());
+  }
   DRUMLIN_TRY(c.change_role(site, std::move(*change)));
   if (site.record.owner != owner && takes_writes(site.record.role)) {
     c.observer.log.warn("site",
                         "the former primary had detached this cluster: it stays independent, and "
                         "its remotes are paused");
   }
-  return site;
+  return {};
 }
 
-Status greet(Context& c, Link& link, const shard::SiteView& site, const std::string& pair) {
+// `linked`: the record from which the link was made.
+Result<Standing> send_greeting(Context& c, Link& link, shard::SiteRecord linked,
+                               const Greet& greeting) {
+  auto answer = link.ask(greeting, kShortRequestTime);
+  if (!answer.is(Code::kPermissionDenied)) return answer;
+  // A directory from before the pairing knows only root's secret, which may have changed since.
+  const std::string key = link_key(c.settings.root_secrets.front(), linked.pair);
+  if (std::exchange(linked.key, key) == key) return answer;
+  return Link(c, linked).ask(greeting, kShortRequestTime);
+}
+
+Status greet(Context& c, Link& link, const shard::SiteRecord& linked, const shard::SiteView& site) {
   const std::string id = c.settings.cluster_id();
+  const std::string& pair = linked.pair;
   DRUMLIN_ASSIGN(const Standing other,
-                 link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime));
-  DRUMLIN_ASSIGN(shard::SiteView now, obey_greeting(c, pair, other));
+                 send_greeting(c, link, linked, Greet{standing_of(site, pair, id)}));
+  // The answer may be older than this site's record, so the decision reads that again.
+  DRUMLIN_ASSIGN(shard::SiteView now, c.read_site());
+  DRUMLIN_TRY(obey_greeting(c, now, pair, linked.key, other));
   const shard::OtherSiteReport report{other.unreadable, other.cluster == id};
   if (!is_partner(now.record, pair) || report == now.other || now.level < shard::kFormerSites)
     return {};
@@ -74,7 +89,7 @@ void greet_partner(Context& c) {
     if (record.key != linked.key || record.peer != linked.peer) link.reset();
     if (record.key.empty()) return;
     if (!link) link.emplace(c, linked = record);
-    greet(c, *link, site, record.pair).ignore();
+    greet(c, *link, linked, site).ignore();
   });
 }
 
@@ -96,16 +111,18 @@ void greet_former_sites(Context& c) {
       const auto first = static_cast<std::ptrdiff_t>(round % record.peer.size());
       std::rotate(record.peer.begin(), record.peer.begin() + first, record.peer.end());
       Link link(c, record);
-      greet(c, link, site, former.pair).ignore();
+      greet(c, link, record, site).ignore();
     }
   });
 }
 
-Result<Standing> answer_greeting(Context& c, const std::string& pair, const Standing& other) {
-  DRUMLIN_ASSIGN(const shard::SiteView site, obey_greeting(c, pair, other));
-  if (!knows_pair(site, pair))
-    return Status(Code::kFailedPrecondition, "it is no longer paired with this cluster");
+Result<Standing> answer_greeting(Context& c, const std::string& pair, const std::string& key,
+                                 const Standing& other) {
+  DRUMLIN_ASSIGN(shard::SiteView site, c.read_site());
+  const bool took_writes = takes_writes(site.record.role);
+  DRUMLIN_TRY(obey_greeting(c, site, pair, key, other));
   Standing out = standing_of(site, pair, c.settings.cluster_id());
+  out.just_fenced = took_writes && site.record.role == shard::SiteRole::kFenced;
   if (is_partner(site.record, pair)) out.unreadable = c.settings.find_unreadable();
   return out;
 }

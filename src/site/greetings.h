@@ -15,7 +15,9 @@ namespace drumlin::site {
 void greet_partner(Context& c);
 void greet_former_sites(Context& c);
 
-// Yields. kFailedPrecondition: the pair is not known any more.
-Result<Standing> answer_greeting(Context& c, const std::string& pair, const Standing& other);
+// `key`: the one that the greeting is signed with. Yields. kFailedPrecondition: the sender is no
+// site of this cluster's history.
+Result<Standing> answer_greeting(Context& c, const std::string& pair, const std::string& key,
+                                 const Standing& other);
 
 }  // namespace drumlin::site

@@ -136,7 +136,7 @@ class PeerService {
   }
 
   Result<Standing> on(const Greet& request) const {
-    return answer_greeting(c_, pair_, request.standing);
+    return answer_greeting(c_, pair_, key_, request.standing);
   }
 
   Result<std::string> on(const ReadPlace& request) const {
@@ -258,12 +258,12 @@ bool is_one_of(const Envelope& envelope) {
 // Returns the key that the request is signed with.
 Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   const Status stranger(Code::kPermissionDenied, "the request is not signed by the other site");
-  if (is_one_of<Enrol, GiveUpChanges>(envelope)) {
+  if (is_one_of<Enrol, GiveUpChanges, Greet>(envelope)) {
     for (const std::string& secret : c.settings.root_secrets) {
       std::string key = link_key(secret, envelope.pair);
       if (envelope.is_signed_with(key)) return key;
     }
-    return stranger;
+    if (!is_one_of<Greet>(envelope)) return stranger;
   }
   const auto fits = [&](const shard::SiteRecord& record) {
     return record.pair == envelope.pair && envelope.is_signed_with(record.key);

@@ -53,9 +53,13 @@ struct Standing {
   shard::Cut kept = {};                // with kSuperseded: as FormerSite::kept
   shard::FormerSites formers = {};     // only for its standby
   shard::Unreadable unreadable = {};
+  std::string origin = {};   // as in SiteRecord
+  bool just_fenced = false;  // by the greeting that this answers
   bool operator==(const Standing&) const = default;
   void fields(auto& a) {
     a(cluster, role, epoch, owner, pairings, relation, partings, kept, formers, unreadable);
+    a.added(1, origin);
+    a.added(2, just_fenced);
   }
 };
 constexpr bool is_valid(Standing::Relation relation) {
@@ -63,7 +67,8 @@ constexpr bool is_valid(Standing::Relation relation) {
 }
 
 // Each site sends this to its partner, and one that takes writes to its former ones too. Their keys
-// still open only this request, and the question for objects of tiers.
+// still open only this request, and the question for objects of tiers. It may also be signed like
+// Enrol, because a directory from before the pairing has no key.
 struct Greet {
   using Answer = Standing;
   Standing standing;
@@ -78,11 +83,13 @@ struct Enrolled {
   uint64_t owner = 0;  // these three: as in Standing
   shard::FormerSites formers = {};
   uint64_t pairings = 0;
+  std::string origin = {};  // for the standby's SiteRecord
   void fields(auto& a) {
     a(epoch, kept, horizons);
     a.added(1, owner);
     a.added(2, formers);
     a.added(3, pairings);
+    a.added(4, origin);
   }
 };
 // Makes the receiver the primary of the sender. kFailedPrecondition says why it cannot be.

@@ -67,6 +67,14 @@ bool is_promoted(const SiteRecord& record) {
   return record.role == SiteRole::kAlone && !record.key.empty();
 }
 
+const std::string& origin_of(const std::string& stored, const std::string& cluster) {
+  return stored.empty() ? cluster : stored;
+}
+
+bool knows_pair(const SiteView& site, const std::string& pair) {
+  return is_partner(site.record, pair) || find_former(site, pair) != nullptr;
+}
+
 FormerSite partner_as_former(const SiteView& site) {
   const SiteRecord& record = site.record;
   const bool superseded = is_promoted(record);
@@ -108,6 +116,7 @@ FormerSites inherit(const FormerSites& own, FormerSites of_primary, const std::s
 void begin_fork(ChangeSite& change, uint64_t new_owner) {
   DRUMLIN_CHECK(new_owner != 0 && takes_writes(change.record->role));
   change.record->owner = new_owner;
+  change.record->origin.clear();
   change.formers.emplace();
 }
 
@@ -121,10 +130,11 @@ OptionalChange follow_primary(const SiteView& site, const std::string& pair,
     return std::nullopt;
   }
   ChangeSite change;
-  if (other.owner != record.owner || other.pairings != record.pairings) {
-    change.record.emplace(record).owner = other.owner;
-    change.record->pairings = other.pairings;
-  }
+  SiteRecord told = record;
+  told.owner = other.owner;
+  told.pairings = other.pairings;
+  told.origin = origin_of(other.origin, other.cluster);
+  if (told != record) change.record = std::move(told);
   FormerSites formers = inherit(site.formers, other.formers, pair);
   if (formers != site.formers) change.formers = std::move(formers);
   return change.record || change.formers ? OptionalChange(std::move(change)) : std::nullopt;
@@ -144,28 +154,35 @@ ChangeSite leave_history(const SiteView& site, uint64_t new_owner) {
 }
 
 // The successor's pair becomes the present one, so that `follow` can name that site.
-ChangeSite yield_to(const SiteView& site, const std::string& pair, const Standing& other) {
+ChangeSite yield_to(const SiteView& site, const std::string& pair, const std::string& key,
+                    const Standing& other) {
   const bool is_kept = other.relation == Relation::kSuperseded && !other.kept.shards.empty();
   const uint64_t epoch = std::max(other.epoch, site.record.epoch);
   ChangeSite change = fence(site, epoch, is_kept ? other.kept : cut_with_time(site));
-  const FormerSite* const successor = find_former(site, pair);
-  if (successor == nullptr) return change;
-  change.record->pair = successor->pair;
-  change.record->key = successor->key;
-  change.record->peer = successor->peer;
-  change.record->pairings = successor->pairings;
+  if (is_partner(site.record, pair)) return change;
+  // A site does not know its own address, so an unknown one cannot have told it.
+  const FormerSite unknown{.pair = pair, .key = key, .peer = {}, .pairings = other.pairings};
+  const FormerSite* const former = find_former(site, pair);
+  const FormerSite& successor = former != nullptr ? *former : unknown;
+  change.record->pair = successor.pair;
+  change.record->key = successor.key;
+  change.record->peer = successor.peer;
+  change.record->pairings = successor.pairings;
   FormerSites& formers = change.formers.emplace(site.formers);
   forget_pair(formers, pair);
   if (!site.record.key.empty()) remember(formers, partner_as_former(site));
   return change;
 }
 
-// A site that has just been fenced may have sent to the remotes until then.
-OptionalChange note_fence(const SiteView& site, const std::string& pair, bool fenced) {
+// A site that has just been fenced may have sent to the remotes until then. One that starts from an
+// older directory can be fenced a second time.
+OptionalChange note_fence(const SiteView& site, const std::string& pair, const Standing& other) {
+  if (!knows_pair(site, pair)) return std::nullopt;
+  const bool fenced = other.role == SiteRole::kFenced;
   ChangeSite change{.record = site.record, .formers = site.formers};
   const auto former = std::ranges::find(change.formers->each, pair, &FormerSite::pair);
   bool& known = is_partner(site.record, pair) ? change.record->partner_fenced : former->fenced;
-  if (std::exchange(known, fenced) == fenced) return std::nullopt;
+  if (std::exchange(known, fenced) == fenced && !other.just_fenced) return std::nullopt;
   if (fenced) ++change.record->takeovers;
   return change;
 }
@@ -285,6 +302,7 @@ ChangeSite become_standby(const SiteView& site, SiteRecord record, const Enrol& 
   record.epoch = primary.epoch;
   record.owner = primary.owner;
   record.pairings = primary.pairings;
+  record.origin = primary.origin;
   record.partner_fenced = false;
   record.failure.clear();
   ChangeSite change{.record = std::move(record), .report = site.report, .contact = true};
@@ -433,6 +451,7 @@ Enrolled answer_to_enrolment(const SiteView& site, const std::string& pair,
   Enrolled out{std::max<uint64_t>(record.epoch, 1), {}, {}, record.owner, site.formers};
   out.pairings =
       record.role == SiteRole::kPrimary ? record.pairings : next_pairings(record.pairings, cluster);
+  out.origin = origin_of(record.origin, cluster);
   if (record.pair == pair) {
     if (record.role == SiteRole::kAlone) out.kept = site.cut;
     return out;
@@ -567,15 +586,31 @@ const FormerSite* find_former(const SiteView& site, const std::string& pair) {
   return found == site.formers.each.end() || is_partner(site.record, pair) ? nullptr : &*found;
 }
 
+bool accepts_greeting(const SiteView& site, const std::string& pair, const std::string& cluster,
+                      const Standing& other) {
+  if (knows_pair(site, pair)) return true;
+  const SiteRecord& record = site.record;
+  // The caller may be a detached standby that this site has forgotten. Its drill must not stop it.
+  const bool may_have_forgotten =
+      other.pairings <= record.pairings &&
+      (record.pair == pair || site.formers.each.size() >= FormerSites::kMax);
+  return !may_have_forgotten && takes_writes(record.role) && other.owner == record.owner &&
+         other.origin == origin_of(record.origin, cluster);
+}
+
 Standing standing_of(const SiteView& site, const std::string& pair, const std::string& cluster) {
   const SiteRecord& record = site.record;
   Standing out{cluster, record.role, record.epoch, record.owner, record.pairings};
+  out.origin = record.origin;
   for (const FormerSite& each : site.formers.each)
     out.partings.push_back({each.pair, each.epoch, each.pairings, each.superseded});
   if (is_promoted(record))
     out.partings.push_back({record.pair, record.epoch, record.pairings, true});
+  if (!knows_pair(site, pair)) {
+    out.relation = Relation::kDetached;
+    return out;
+  }
   const FormerSite* const former = find_former(site, pair);
-  DRUMLIN_CHECK(former != nullptr || is_partner(record, pair));
   if (former == nullptr && record.role != SiteRole::kAlone) {
     if (record.role == SiteRole::kPrimary) out.formers = site.formers;
     return out;
@@ -586,8 +621,9 @@ Standing standing_of(const SiteView& site, const std::string& pair, const std::s
   return out;
 }
 
-OptionalChange react(const SiteView& site, const std::string& pair, const std::string& cluster,
-                     const Standing& other, uint64_t new_owner) {
+OptionalChange react(const SiteView& site, const std::string& pair, const std::string& key,
+                     const std::string& cluster, const Standing& other, uint64_t new_owner) {
+  DRUMLIN_CHECK(accepts_greeting(site, pair, cluster, other));
   const SiteRecord& record = site.record;
   if (record.role == SiteRole::kStandby) return follow_primary(site, pair, other);
   // A frozen site decides at the first greeting after its step.
@@ -603,8 +639,8 @@ OptionalChange react(const SiteView& site, const std::string& pair, const std::s
        std::tie(other.pairings, other.cluster) > std::tie(own.pairings, own.cluster));
   // A later standby alone is no reason: it waits for an operator, and this site is all that serves.
   if (is_later && (takes_writes(other.role) || other.relation == Relation::kSuperseded))
-    return yield_to(site, pair, other);
-  return note_fence(site, pair, other.role == SiteRole::kFenced);
+    return yield_to(site, pair, key, other);
+  return note_fence(site, pair, other);
 }
 
 }  // namespace drumlin::site

@@ -79,11 +79,17 @@ ChangeSite forget_partner(const SiteView& site, uint64_t new_owner);
 bool is_partner(const shard::SiteRecord& record, const std::string& pair);
 // Null if the pair is the present one, or unknown.
 const shard::FormerSite* find_former(const SiteView& site, const std::string& pair);
-// What the site says to the other member of that pair. REQUIRES: the site knows the pair.
+// Whether the site answers a greeting in that pair. It does if it knows the pair, or if the other
+// continues its history: then this site has started from a directory from before the pairing.
+// `cluster`, here and below: the id of this one.
+bool accepts_greeting(const SiteView& site, const std::string& pair, const std::string& cluster,
+                      const Standing& other);
+// What the site says to the other member of that pair.
 Standing standing_of(const SiteView& site, const std::string& pair, const std::string& cluster);
-// What follows from the other's standing. `cluster`: the id of this one.
+// What follows from the other's standing. `key`: the one that the greeting was signed with.
+// REQUIRES: accepts_greeting().
 std::optional<ChangeSite> react(const SiteView& site, const std::string& pair,
-                                const std::string& cluster, const Standing& other,
-                                uint64_t new_owner);
+                                const std::string& key, const std::string& cluster,
+                                const Standing& other, uint64_t new_owner);
 
 }  // namespace drumlin::site

@@ -81,6 +81,21 @@ class WithForks(WithSites):
         world.nodes[0].start()
         wait_for("the node answers", lambda: self.status(world))
 
+    @staticmethod
+    def copy_directories(world: World) -> None:
+        world.cluster.stop()
+        for node in world.nodes:
+            shutil.copytree(node.data, node.data + ".old")
+        world.cluster.start()
+
+    def start_from_copies(self, world: World) -> None:
+        world.cluster.stop()
+        for node in world.nodes:
+            shutil.rmtree(node.data)
+            os.rename(node.data + ".old", node.data)
+            node.start()
+        wait_for("the cluster answers", lambda: self.status(world))
+
     def await_role(self, world: World, role: str) -> None:
         wait_for(f"the role is {role}", lambda: self.status(world).get("role") == role)
 
@@ -140,18 +155,48 @@ class Writers(WithForks):
         self.api(self.first, 201, "PUT", "/v1/kv/keys")
         self.follow(self.second)
         self.site(self.first, "detach")
-        data = self.first.nodes[0].data
-        self.first.cluster.stop()
-        shutil.copytree(data, data + ".old")
-        self.first.cluster.start()
+        self.copy_directories(self.first)
         self.follow(self.second)
         self.site(self.second, "switch")
-        self.first.cluster.stop()
-        shutil.rmtree(data)
-        os.rename(data + ".old", data)
-        self.start_node(self.first)
+        self.start_from_copies(self.first)
         self.await_role(self.first, "fenced")
         self.assertEqual(self.status(self.second)["role"], "primary")
+
+    def test_directories_from_before_the_first_follow_are_fenced(self) -> None:
+        for nodes, command in ((3, "promote"), (1, "switch")):
+            with self.subTest(command):
+                self.start(nodes=(nodes, 1))
+                self.api(self.first, 201, "PUT", "/v1/kv/keys")
+                self.copy_directories(self.first)
+                self.follow(self.second)
+                self.site(self.second, command)
+                self.sites.link.cut()
+                self.start_from_copies(self.first)
+                eventually(lambda: call_api(self.first, "PUT", "/v1/kv/keys/only-here", b"v")[0] == 204)
+                self.sites.link.mend()
+                self.await_role(self.first, "fenced")
+                self.api(self.first, 403, "PUT", "/v1/kv/keys/k", b"old")
+                self.api(self.second, 204, "PUT", "/v1/kv/keys/k", b"new")
+                lost = two_sites.command(self.first.cluster, "lost", "--json")
+                self.assertEqual(lost.returncode, 1)  # it cannot know what was deleted
+                self.assertIn('"only-here"', lost.stdout)
+                self.refused(self.sites.follow(self.first.cluster), "--discard-lost")
+                self.follow(self.first, "--discard-lost")
+                self.assertEqual(self.api(self.first, 200, "GET", "/v1/kv/keys/k")["value"], b"new")
+                self.assert_no_differences(self.first)
+
+    def test_a_new_cluster_at_the_address_of_a_former_primary_is_not_fenced(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.follow(self.second)
+        self.first.cluster.stop()
+        self.site(self.second, "promote")
+        shutil.rmtree(self.first.nodes[0].data)
+        self.first.cluster.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/other")
+        time.sleep(7)  # two greetings
+        self.api(self.first, 204, "PUT", "/v1/kv/other/k", b"v")
+        self.assertEqual(self.status(self.first)["role"], "none")
 
     def test_new_versions_are_above_those_that_a_promotion_has_lost(self) -> None:
         def write(world: World) -> int:
@@ -184,15 +229,9 @@ class Writers(WithForks):
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys")
         self.follow(self.second)
-        data = self.first.nodes[0].data
-        self.first.cluster.stop()
-        shutil.copytree(data, data + ".old")
-        self.first.cluster.start()
+        self.copy_directories(self.first)
         self.site(self.second, "switch")
-        self.first.cluster.stop()
-        shutil.rmtree(data)
-        os.rename(data + ".old", data)
-        self.start_node(self.first)
+        self.start_from_copies(self.first)
         self.await_role(self.first, "fenced")
         self.api(self.second, 204, "PUT", "/v1/kv/keys/k", b"v")
         self.follow(self.first, "--discard-lost")

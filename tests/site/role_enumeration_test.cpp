@@ -67,9 +67,10 @@ std::string judge(ThreeClusters world) {
   if (!world.went_back() && !world.was_promoted() && any_two_writers(always))
     return "two sites take writes, although none was promoted";
   if (!settle(world)) return "the roles never settle";
-  // A directory from before a pairing has no key for that partner, and refuses its calls.
+  // An older directory can have got a standby that its other successor has never heard of.
   const auto can_talk = [&](size_t one, size_t other) {
-    return !world.went_back() || world.can_greet(one, other) || world.can_greet(other, one);
+    return !world.went_back() || world.has_address_of(one, other) ||
+           world.has_address_of(other, one);
   };
   if (any_two_writers(can_talk)) return "two owners of the remotes keep taking writes";
   for (size_t each = 0; each < kCount && !world.went_back(); ++each) {
@@ -87,7 +88,8 @@ class RoleSearch {
  public:
   RoleSearch(int commands, bool with_copy) : with_copy_(with_copy) {
     steps_.emplace_back();
-    open_.push_back({{}, commands, 0});
+    open_.push_back({ThreeClusters(), commands, 0});
+    if (with_copy) open_.push_back({ThreeClusters(/*with_copy=*/true), commands, 0});
   }
 
   // Returns the moves that lead to the first violation, or an empty string if no state has one.
@@ -192,6 +194,39 @@ TEST(RoleEnumeration, ADetachmentEndsWithTheNextEnrolment) {
   EXPECT_EQ(world.record(1).owner, world.record(0).owner);
 }
 
+TEST(RoleEnumeration, ADirectoryFromBeforeTheFirstPairingIsFencedAndCanFollow) {
+  ThreeClusters world(/*with_copy=*/true);
+  world.command(1, begin_promotion);
+  ASSERT_TRUE(settle(world));
+  const uint64_t takeovers = world.record(1).takeovers;
+  world.start_from_copy();
+  ASSERT_TRUE(world.takes_writes(0));
+  ASSERT_TRUE(settle(world));
+  EXPECT_EQ(world.record(0).role, shard::SiteRole::kFenced);
+  EXPECT_EQ(world.record(1).takeovers, takeovers + 1);
+  world.follow(0, 1, Answer::kArrives);
+  EXPECT_EQ(world.record(0).role, shard::SiteRole::kStandby);
+}
+
+TEST(RoleEnumeration, AnUnknownPairIsAcceptedOnlyFromTheSameHistory) {
+  Standing caller{.cluster = "B", .epoch = 2, .pairings = 1};
+  caller.origin = "A";
+  SiteView site;
+  EXPECT_TRUE(accepts_greeting(site, "AB", "A", caller));
+  EXPECT_FALSE(accepts_greeting(site, "AB", "another cluster at that address", caller));
+  SiteView fork;
+  fork.record.owner = 7;
+  EXPECT_FALSE(accepts_greeting(fork, "AB", "A", caller));
+  SiteView detached_below_level_25;
+  detached_below_level_25.record.pair = "AB";
+  detached_below_level_25.record.pairings = caller.pairings;
+  EXPECT_FALSE(accepts_greeting(detached_below_level_25, "AB", "A", caller));
+  site.formers.each.resize(shard::FormerSites::kMax);
+  EXPECT_TRUE(accepts_greeting(site, "AB", "A", caller));
+  site.record.pairings = 9;
+  EXPECT_FALSE(accepts_greeting(site, "AB", "A", caller));
+}
+
 // Until then the former primary may have sent to them.
 TEST(RoleEnumeration, EachWayOfFencingMakesTheSuccessorCheckItsDestinations) {
   ThreeClusters promoted;
@@ -207,9 +242,11 @@ TEST(RoleEnumeration, EachWayOfFencingMakesTheSuccessorCheckItsDestinations) {
   }
 }
 
-// Too slow for CI. Run it with --gtest_also_run_disabled_tests.
+// Too slow for CI. Run these with --gtest_also_run_disabled_tests.
 TEST(RoleEnumeration, DISABLED_LongerHistories) {
   search_roles(10, /*with_copy=*/false);
+}
+TEST(RoleEnumeration, DISABLED_LongerHistoriesWithAnOlderDirectory) {
   search_roles(6, /*with_copy=*/true);
 }
 

@@ -19,8 +19,9 @@ size_t cluster_at(const std::vector<std::string>& urls) {
 
 }  // namespace
 
-ThreeClusters::ThreeClusters() {
+ThreeClusters::ThreeClusters(bool with_copy) {
   clusters_[0].has_data = true;
+  if (with_copy) copy_directory(0);
   follow(1, 0, Answer::kArrives);
   drive(1, Answer::kArrives);
 }
@@ -37,11 +38,16 @@ std::vector<std::string> ThreeClusters::pairs_of(size_t cluster) const {
   return out;
 }
 
-bool ThreeClusters::can_greet(size_t cluster, size_t other) const {
+std::optional<size_t> ThreeClusters::address_in(size_t cluster, const std::string& pair) const {
+  const shard::FormerSite* const former = find_former(site(cluster), pair);
+  if (former == nullptr && !is_partner(record(cluster), pair)) return std::nullopt;
+  const std::vector<std::string>& urls = former != nullptr ? former->peer : record(cluster).peer;
+  return urls.empty() ? std::nullopt : std::optional(cluster_at(urls));
+}
+
+bool ThreeClusters::has_address_of(size_t cluster, size_t other) const {
   return std::ranges::any_of(pairs_of(cluster), [&](const std::string& pair) {
-    const shard::FormerSite* const former = find_former(site(cluster), pair);
-    return cluster_at(former != nullptr ? former->peer : record(cluster).peer) == other &&
-           std::ranges::count(pairs_of(other), pair) > 0;
+    return address_in(cluster, pair) == other;
   });
 }
 
@@ -69,9 +75,8 @@ uint64_t ThreeClusters::new_owner(size_t cluster) const {
 
 std::optional<size_t> ThreeClusters::partner_of(size_t cluster) const {
   const shard::SiteRecord& own = record(cluster);
-  if (own.key.empty()) return std::nullopt;
-  const size_t other = cluster_at(own.peer);
-  return record(other).key == own.key ? std::optional(other) : std::nullopt;
+  const std::optional<size_t> other = address_in(cluster, own.pair);
+  return other && !own.key.empty() && record(*other).key == own.key ? other : std::nullopt;
 }
 
 std::optional<Enrolled> ThreeClusters::ask_to_enrol(size_t cluster, size_t primary,
@@ -187,17 +192,19 @@ void ThreeClusters::time_out(size_t cluster) {
 
 // As site/greetings.cpp.
 void ThreeClusters::greet(size_t cluster, const std::string& pair, Answer answer) {
-  const auto knows = [&](size_t each) { return std::ranges::count(pairs_of(each), pair) > 0; };
-  const shard::FormerSite* const former = find_former(site(cluster), pair);
-  if (!knows(cluster) || (former != nullptr && !takes_writes(cluster))) return;
-  const size_t other = cluster_at(former != nullptr ? former->peer : record(cluster).peer);
-  const auto tell = [&](size_t from, size_t to) {
-    const Standing standing = standing_of(site(from), pair, name(from));
-    store(to, react(site(to), pair, name(to), standing, new_owner(to)));
+  const std::optional<size_t> other = address_in(cluster, pair);
+  if (!other || other == cluster) return;
+  if (!is_partner(record(cluster), pair) && !takes_writes(cluster)) return;
+  const auto tell = [&](size_t from, size_t to, bool just_fenced) {
+    Standing standing = standing_of(site(from), pair, name(from));
+    standing.just_fenced = just_fenced;
+    if (!accepts_greeting(site(to), pair, name(to), standing)) return false;
+    store(to, react(site(to), pair, pair, name(to), standing, new_owner(to)));
+    return true;
   };
-  if (other == cluster || !knows(other)) return;
-  tell(cluster, other);
-  if (answer == Answer::kArrives && knows(other)) tell(other, cluster);
+  const bool took_writes = shard::takes_writes(record(*other).role);
+  if (tell(cluster, *other, false) && answer == Answer::kArrives)
+    tell(*other, cluster, took_writes && record(*other).role == SiteRole::kFenced);
 }
 
 void ThreeClusters::start_from_copy() {

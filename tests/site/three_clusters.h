@@ -18,16 +18,16 @@ class ThreeClusters {
   // A request that is lost is a step that is not taken.
   enum class Answer : uint8_t { kArrives, kIsLost };
 
-  // A has the data, and B is its complete standby. C is empty.
-  ThreeClusters();
+  // A has the data, and B is its complete standby. C is empty. `with_copy`: A's directory was
+  // copied before B began to follow.
+  explicit ThreeClusters(bool with_copy = false);
 
   static std::string name(size_t cluster) { return {static_cast<char>('A' + cluster)}; }
   const shard::SiteRecord& record(size_t cluster) const { return site(cluster).record; }
   bool takes_writes(size_t cluster) const;
   // Those that it has a key of.
   std::vector<std::string> pairs_of(size_t cluster) const;
-  // Whether it has the other's address with a key that the other accepts.
-  bool can_greet(size_t cluster, size_t other) const;
+  bool has_address_of(size_t cluster, size_t other) const;
   // Whether it is a standby whose primary has given it up.
   bool was_detached(size_t cluster) const;
   const shard::SiteRecord& primary_of(size_t standby) const;
@@ -59,6 +59,7 @@ class ThreeClusters {
   const SiteView& site(size_t cluster) const { return clusters_.at(cluster).site; }
   void store(size_t cluster, std::optional<ChangeSite> change);
   uint64_t new_owner(size_t cluster) const;
+  std::optional<size_t> address_in(size_t cluster, const std::string& pair) const;
   // The other site, if it accepts this cluster's key.
   std::optional<size_t> partner_of(size_t cluster) const;
   std::optional<Enrolled> ask_to_enrol(size_t cluster, size_t primary, const Enrol& request);

@@ -22,7 +22,7 @@ std::string peer_of(const json::object& site) {
   std::string out;
   for (const json::value& url : site.at("peer").as_array())
     out += (out.empty() ? "" : ", ") + name_for_terminal(url.as_string());
-  return out;
+  return out.empty() ? "at an address that this cluster does not know" : out;
 }
 
 std::string role_in_words(const json::object& site) {

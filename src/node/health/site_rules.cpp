@@ -30,7 +30,7 @@ void site_fenced(const Facts& facts, Findings& out) {
                  "writes are refused, and reads lack what the new primary has written",
                  fmt::format("send clients to the new primary, run `drumlin admin site lost`, and "
                              "then `drumlin admin site follow {}`",
-                             facts.site_peer),
+                             facts.site_peer.empty() ? "URL" : facts.site_peer),
                  true});  // not ready
 }
 

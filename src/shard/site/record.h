@@ -50,6 +50,9 @@ struct SiteRecord {
   uint64_t takeovers = 0;
   bool partner_fenced = false;  // as last heard
   uint64_t pairings = 0;        // rises when a site without a standby gets one
+  // The id of the history's first primary; empty: this cluster. Every history that never forked has
+  // the owner 0, so a directory from before a pairing recognises its successors only by this.
+  std::string origin;
   bool operator==(const SiteRecord&) const = default;
 
   // A yielding site cannot know whether the primary takes writes again.
@@ -61,6 +64,7 @@ struct SiteRecord {
     a.added(2, takeovers, kFormerSites);
     a.added(3, partner_fenced, kFormerSites);
     a.added(4, pairings, kFormerSites);
+    a.added(5, origin, kFormerSites);
   }
 };
 

@@ -13,7 +13,7 @@ export const total = (label, value, note) =>
 function roleTotal({ role, step, paired, peer }) {
   const other = role === "primary" ? (paired ? "standby" : "former primary") : "primary";
   const state = capitalize(role) + (step ? `, ${step}` : "");
-  return total("This site", state, `${other}: ${list(peer)}`);
+  return total("This site", state, `${other}: ${peer.length > 0 ? list(peer) : "unknown"}`);
 }
 
 /** @param {Site} site */
