@@ -20,6 +20,8 @@ constexpr Duration kRecordPause = 2s;
 // Without a message for this long, the node of a disk counts as down. Silent connections are closed
 // earlier.
 constexpr Duration kSilence = 8s;
+// A node that was away has the newest registry within this time, if it reaches the others.
+constexpr Duration kRegistryLag = 4s;
 // Peers dial every second. The rest is for host names that resolve late.
 constexpr Duration kFormerPeersCallWithin = 120s;
 
@@ -297,6 +299,13 @@ void PeerDisks::join() {
   events_.admitted();
 }
 
+bool PeerDisks::counts_against_us(NodeId peer, const Refusal& refusal) const {
+  const auto standing = standings_.find(peer);
+  if (standing == standings_.end()) return true;
+  if (standing->second.disk == rpc::Standing::Disk::kFresh) return false;
+  return standing->second.registry == 0 || refusal.last - refusal.first >= kRegistryLag;
+}
+
 void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
   // The registry's addresses can be outdated for a while. Those of the settings need a correction.
   if (config_.enrolled && why.is(Code::kNotFound)) {
@@ -313,10 +322,12 @@ void PeerDisks::refused_by(NodeId peer, const Status& why, bool outdated) {
   const std::string said =
       fmt::format("node {} refuses this node: {}", peer.value(), why.message());
   if (!outdated) {
-    refusals_[peer] = why.message();
-    const auto counts = [this](const auto& refusal) {
-      const auto standing = standings_.find(refusal.first);
-      return standing == standings_.end() || standing->second.disk != rpc::Standing::Disk::kFresh;
+    const Instant now = runtime_.clock().now();
+    Refusal& refusal = refusals_[peer];
+    const bool goes_on = !refusal.why.empty() && now - refusal.last < kRegistryLag;
+    refusal = {why.message(), goes_on ? refusal.first : now, now};
+    const auto counts = [this](const auto& each) {
+      return counts_against_us(each.first, each.second);
     };
     if (std::ranges::count_if(refusals_, counts) * 2 > std::ssize(config_.members) - 1)
       events_.refused({Code::kRefused, said});
@@ -361,7 +372,7 @@ std::string PeerDisks::waits_for() const {
     if (!awaits_record_of(member.id)) continue;
     missing.push_back(member.id.value());
     const auto refusal = refusals_.find(member.id);
-    if (refusal != refusals_.end()) refused += "; " + refusal->second;
+    if (refusal != refusals_.end()) refused += "; " + refusal->second.why;
   }
   if (missing.empty()) return {};
   return fmt::format("node{} {}{}", missing.size() == 1 ? "" : "s", fmt::join(missing, ", "),

@@ -117,7 +117,8 @@ class PeerDisks : public rpc::PeerAdmission {
   void recorded_by(NodeId peer) override;
   // A fresh disk that most others refuse is useless, and its node stops. If fewer refuse it, the
   // mistake may be theirs, such as a typing error in one configuration, and it waits. Other fresh
-  // disks do not count: all that they know may come from a retired machine.
+  // disks do not count: all that they know may come from a retired machine. A refusal by a registry
+  // counts only once it has lasted, because that copy may lack the disk's replacement.
   //
   // A member stops and marks its disk if a single peer proves it to be outdated: that peer has met
   // a later boot of this disk, and peers that have not cannot disprove it. Without proof no member
@@ -133,6 +134,13 @@ class PeerDisks : public rpc::PeerAdmission {
   bool is_first_boot() const { return superblock_.get().boot_counter == 1; }
 
  private:
+  // Repeated without a longer pause.
+  struct Refusal {
+    std::string why;
+    Instant first{};
+    Instant last{};
+  };
+  bool counts_against_us(NodeId peer, const Refusal& refusal) const;
   bool was_removed(NodeId node) const;
   bool awaits_record_of(NodeId node) const;
   bool recorded_by_all() const;
@@ -154,7 +162,7 @@ class PeerDisks : public rpc::PeerAdmission {
   WaitQueue recording_;  // notified when a node has recorded us
   bool told_recorded_ = false;
   bool just_admitted_ = false;
-  std::map<NodeId, std::string> refusals_;  // reasons why others refuse our fresh disk
+  std::map<NodeId, Refusal> refusals_;  // of our fresh disk
   // As in the superblock, but with the latest positions of the disks.
   std::map<NodeId, wal::LastSeen> seen_;
   std::map<NodeId, rpc::Standing> standings_;  // of the disks in seen_, at their last handshakes

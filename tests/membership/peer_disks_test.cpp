@@ -234,6 +234,25 @@ TEST(PeerDisks, RefusalsOfFreshDisksStopNoNode) {
   });
 }
 
+TEST(PeerDisks, RefusalByARegistryStopsAFreshDiskOnlyIfItLasts) {
+  Boot boot(cluster(2));
+  boot.run([&](PeerDisks& m) {
+    rpc::PeerIdentity member = peer(2, 0xaa);
+    member.standing = {rpc::Standing::Disk::kMember, /*registry=*/7};
+    ASSERT_TRUE(admit(m, member).ok());
+    const auto refuse_after = [&](Duration pause) {
+      ASSERT_TRUE(boot.machine.sleep_for(pause).ok());
+      m.refused_by(member.node, Status(Code::kRefused, "another disk"), false);
+    };
+    refuse_after(0s);
+    refuse_after(1min);  // it was down meanwhile, and so has learnt nothing
+    refuse_after(2s);
+    EXPECT_TRUE(boot.refused.empty());
+    refuse_after(2s);
+    EXPECT_EQ(boot.refused.size(), 1U);
+  });
+}
+
 TEST(PeerDisks, MemberThatIsRefusedGoesOn) {
   Boot boot(cluster(2));
   boot.run([](PeerDisks& m) {
