@@ -1,6 +1,8 @@
 """A member is a disk: its replacement needs only majorities, and a new disk is an ordinary learner."""
 
 import shutil
+import subprocess
+import time
 import unittest
 
 from with_files import ask
@@ -45,6 +47,41 @@ class NamedDisks(WithLostDisks):
         wait_until("the new disk takes part", lambda: "this disk replaces a lost one" in four.log_tail(200))
         five.start()
         self.finish(*nodes)
+
+    def test_an_outdated_replica_and_an_absent_node_are_no_majority(self) -> None:
+        nodes = self.found_with(5)
+        _, drained, at, lost, outdated = nodes
+
+        def voters_at_rest() -> list[list[int]]:
+            time.sleep(1)
+            wait_until("the moves end", lambda: not (now := view(at))["moving"] and now["moves_left"] == 0)
+            return [each["voters"] for each in view(at)["shards"]]
+
+        wait_until("shard 0 has five voters", lambda: len(view(at)["shards"][0]["voters"]) == len(nodes))
+        self.write(at)
+        shard = voters_at_rest().index([drained.id, lost.id, outdated.id])
+        outdated.kill()
+        time.sleep(4)  # so that it gets no shard for itself
+        for command in (("replicas", 1), ("drain", drained.id)):
+            admin(at, *command)
+            placed = voters_at_rest()
+        for number, (voter,) in enumerate(placed):
+            if (number == shard) != (voter == lost.id):
+                admin(at, "move", number, voter, lost.id if number == shard else at.id)
+        voters_at_rest()
+        self.write(at)
+        drained.kill()
+        lost.kill()
+        outdated.start()
+        time.sleep(12)  # until all nodes know that the disk is silent
+        done = subprocess.run([at.binary, "admin", "replace", str(lost.id), "--config", at.config],
+                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertIn(f"node {drained.id} does not answer", done.stderr)
+        lost.start()
+        drained.start()
+        self.world.cluster.wait_ready(PATIENCE_S)
+        self.await_served(*nodes)
+        self.done()
 
     def test_two_voters_lose_a_disk_but_no_write_and_no_cursor(self) -> None:
         one, two = self.found_with(2)

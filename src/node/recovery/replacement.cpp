@@ -54,6 +54,16 @@ bool is_catalogue_stuck(const Registry& registry, const DiskSurvey& survey,
          placement::waits_for_retirement(registry.shards[kShard], plan.lost, unsound);
 }
 
+// A replica that has left its shard is deleted only with a leader's help, and is no good copy.
+DiskSurvey without_former_holders(DiskSurvey survey, const Registry& registry) {
+  for (auto& [node, view] : survey.views) {
+    std::erase_if(view.whole, [&, id = node](uint32_t shard) {
+      return !registry.shards.at(shard).holders.contains(id);
+    });
+  }
+  return survey;
+}
+
 // Whether the plan holds whatever the absent nodes have, and needs nothing of them.
 bool can_do_without(const placement::Nodes& absent, const Registry& registry,
                     const DiskSurvey& survey, const ShardRecovery::Plan& plan) {
@@ -114,7 +124,7 @@ Result<ShardRecovery::Plan> Replacement::weigh(const DiskSurvey& survey, Replace
   if (!absent.empty() && !survey.is_led(shard::kCatalogueShard))
     return survey.refuse_absence("shard 0, which records the disks, has no leader");
   DRUMLIN_ASSIGN(ShardRecovery::Plan plan, std::move(planned));
-  out = survey.count_copies(parts_.registry.table());
+  out = without_former_holders(survey, parts_.registry.get()).count_copies(parts_.registry.table());
   out.restarted = plan.restarts.size();
   ShardRecovery::Plan lossy = plan;
   std::erase_if(lossy.restarts, [](const auto& restart) { return restart.lossless; });

@@ -163,8 +163,11 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(placement::Nodes lost,
     if (lost.contains(node)) continue;
     if (absent.contains(node)) {
       out.remaining.insert(node);
-      for (placement::ShardViews& of_shard : views)
-        of_shard[node] = {.copy = ReplicaView::Copy::kWhole, .term = 1, .disk = record.disk};
+      // An outdated log may name it in other shards too, where its vote would never come.
+      for (size_t shard = 0; shard < views.size(); ++shard) {
+        if (registry.shards[shard].holders.contains(node))
+          views[shard][node] = {.copy = ReplicaView::Copy::kWhole, .term = 1, .disk = record.disk};
+      }
       continue;
     }
     out.fenced = out.fenced && (informed.contains(node) || !registry.names_disks);

@@ -87,7 +87,8 @@ class ShardRecovery {
   // Changes nothing. kUnavailable: a node that is not `lost` does not answer. kUnsupported: one
   // does not serve the feature level. kFailedPrecondition: as placement::plan_restart().
   // Nodes without a disk count as lost too. The `absent` ones are not asked, and count as intact
-  // voters without a state, so no restart of such a plan may be carried out.
+  // voters without a state in the shards that they hold, so no restart of such a plan may be
+  // carried out.
   Result<Plan> plan(placement::Nodes lost, const placement::Nodes& absent = {});
   // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
   // are to wait for new disks instead, and their catalogue is not reconciled.
