@@ -118,7 +118,7 @@ void SitePair::note_fenced_read(Place place) {
   verdict_.evaluated("chains");
   if (site.record.role != shard::SiteRole::kFenced)
     verdict_.safety("chains", address_at(place) + " answers as a fenced site, but is none");
-  fenced_moments_.emplace(place.site, parse_rfc3339(rfc3339(site.moment.time)).value());
+  fenced_moments_.emplace(place.site, parse_rfc3339(rfc3339(site.moment.local)).value());
 }
 
 void SitePair::install(Place place) {

@@ -76,6 +76,7 @@ site::Settings site_settings(const LocalNode& self, const Hooks& hooks,
   site::Settings out{
       {}, files.ring.fingerprint(), read_issuers, config.site_feed_bytes, config.site_cut_interval};
   out.cluster_id = [&config] { return hex(config.cluster_id()); };
+  out.has_final_id = [&config] { return config.enrolled.has_value(); };
   for (const auth::Credentials& key : config.root_keys())
     out.root_secrets.push_back(key.secret_key);
   return out;

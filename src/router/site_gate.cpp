@@ -222,7 +222,9 @@ Status SiteGate::Passage::end(const Status& result) {
       gate_.shards_.standby_answers() == standby_answers_) {
     // It lacks whatever the new primary has written.
     gate_.runtime_.probe("site.fenced_read");
-    if (call_.as_of != nullptr) *call_.as_of = gate_.known_.moment.time;
+    // A site that is sure of no moment names the earliest, so that it does not look current.
+    if (call_.as_of != nullptr)
+      *call_.as_of = std::max(gate_.known_.moment.local, WallTime(Duration(1)));
     return {};
   }
   if (!moment_) {

@@ -18,7 +18,8 @@ constexpr Duration kGreetFormerSitesEvery = 15s;
 Status obey_greeting(Context& c, shard::SiteView& site, const std::string& pair,
                      const std::string& key, const Standing& other) {
   const std::string id = c.settings.cluster_id();
-  if (!accepts_greeting(site, pair, id, other))
+  if (!accepts_greeting(site, pair, id, other) ||
+      (!knows_pair(site, pair) && !c.settings.has_final_id()))
     return {Code::kFailedPrecondition, "it is no longer paired with this cluster"};
   const uint64_t owner = site.record.owner;
   auto change = react(site, pair, key, id, other, c.draw_owner());
@@ -38,22 +39,11 @@ Status obey_greeting(Context& c, shard::SiteView& site, const std::string& pair,
   return {};
 }
 
-// `linked`: the record from which the link was made.
-Result<Standing> send_greeting(Context& c, Link& link, shard::SiteRecord linked,
-                               const Greet& greeting) {
-  auto answer = link.ask(greeting, kShortRequestTime);
-  if (!answer.is(Code::kPermissionDenied)) return answer;
-  // A directory from before the pairing knows only root's secret, which may have changed since.
-  const std::string key = link_key(c.settings.root_secrets.front(), linked.pair);
-  if (std::exchange(linked.key, key) == key) return answer;
-  return Link(c, linked).ask(greeting, kShortRequestTime);
-}
-
 Status greet(Context& c, Link& link, const shard::SiteRecord& linked, const shard::SiteView& site) {
   const std::string id = c.settings.cluster_id();
   const std::string& pair = linked.pair;
   DRUMLIN_ASSIGN(const Standing other,
-                 send_greeting(c, link, linked, Greet{standing_of(site, pair, id)}));
+                 link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime));
   // The answer may be older than this site's record, so the decision reads that again.
   DRUMLIN_ASSIGN(shard::SiteView now, c.read_site());
   DRUMLIN_TRY(obey_greeting(c, now, pair, linked.key, other));

@@ -16,7 +16,8 @@ Status failure_of(const http::Client::Response& response) {
   if (status == 403) {
     return {Code::kPermissionDenied,
             "it does not accept this site's key: both need the same root secret when they are "
-            "paired, and a detached site must be followed again"};
+            "paired, and a detached site must be followed again. Or it has started from a "
+            "directory from before the pairing: see \"An older directory\" in docs/SITES.md"};
   }
   if (status >= 500) return {Code::kUnavailable, "it has answered " + std::to_string(status)};
   return {Code::kUnsupported, "it has answered " + std::to_string(status) +
@@ -79,12 +80,27 @@ void Link::close() {
 }
 
 Result<std::string> Link::send(const Request& request, Duration timeout) {
-  const std::string body = seal(request, pair_, key_);
+  if (urls_.empty()) {
+    return Status(Code::kUnavailable,
+                  "its address is not known here: name it in `drumlin admin site follow`");
+  }
   const Instant deadline = after(context_.runtime.clock(), timeout);
+  Result<std::string> answer = send_sealed(seal(request, pair_, key_), deadline);
+  if (!holds_alternative<Greet>(request) && !holds_alternative<FencePeer>(request)) return answer;
+  // A directory from before the pairing knows only root's secret, which may have changed since.
+  for (const std::string& secret : context_.settings.root_secrets) {
+    const std::string key = link_key(secret, pair_);
+    if (answer.is(Code::kPermissionDenied) && key != key_)
+      answer = send_sealed(seal(request, pair_, key), deadline);
+  }
+  return answer;
+}
+
+Result<std::string> Link::send_sealed(const std::string& body, Instant deadline) {
   const uint64_t interruptions = interruptions_;
   Result<std::string> answer = Status(Code::kUnavailable, "the link is closed");
   // The other site may have closed an idle connection.
-  for (size_t left = urls_.size() + (idle_.empty() ? 0 : 1); left > 0 && !urls_.empty(); --left) {
+  for (size_t left = urls_.size() + (idle_.empty() ? 0 : 1); left > 0; --left) {
     if (closed_ || interruptions != interruptions_ || context_.runtime.clock().now() >= deadline)
       break;
     const size_t failures = failures_;

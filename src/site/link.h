@@ -55,6 +55,7 @@ class Link {
 
  private:
   Result<std::string> send(const Request& request, Duration timeout);
+  Result<std::string> send_sealed(const std::string& body, Instant deadline);
   Result<std::string> attempt(const std::string& url, const std::string& body, Instant deadline);
   Result<std::shared_ptr<http::Client>> connection_to(const http::Url& url);
 

@@ -71,10 +71,6 @@ const std::string& origin_of(const std::string& stored, const std::string& clust
   return stored.empty() ? cluster : stored;
 }
 
-bool knows_pair(const SiteView& site, const std::string& pair) {
-  return is_partner(site.record, pair) || find_former(site, pair) != nullptr;
-}
-
 FormerSite partner_as_former(const SiteView& site) {
   const SiteRecord& record = site.record;
   const bool superseded = is_promoted(record);
@@ -153,6 +149,12 @@ ChangeSite leave_history(const SiteView& site, uint64_t new_owner) {
   return change;
 }
 
+// Only the feed for a partner tells a shard what the successor has, if the shard has gone back.
+void distrust_versions(shard::Cut& kept) {
+  for (shard::Cut::Shard& each : kept.shards)
+    each.settled = 0;
+}
+
 // The successor's pair becomes the present one, so that `follow` can name that site.
 ChangeSite yield_to(const SiteView& site, const std::string& pair, const std::string& key,
                     const Standing& other) {
@@ -160,6 +162,7 @@ ChangeSite yield_to(const SiteView& site, const std::string& pair, const std::st
   const uint64_t epoch = std::max(other.epoch, site.record.epoch);
   ChangeSite change = fence(site, epoch, is_kept ? other.kept : cut_with_time(site));
   if (is_partner(site.record, pair)) return change;
+  distrust_versions(*change.cut);
   // A site does not know its own address, so an unknown one cannot have told it.
   const FormerSite unknown{.pair = pair, .key = key, .peer = {}, .pairings = other.pairings};
   const FormerSite* const former = find_former(site, pair);
@@ -184,6 +187,22 @@ OptionalChange note_fence(const SiteView& site, const std::string& pair, const S
   bool& known = is_partner(site.record, pair) ? change.record->partner_fenced : former->fenced;
   if (std::exchange(known, fenced) == fenced && !other.just_fenced) return std::nullopt;
   if (fenced) ++change.record->takeovers;
+  return change;
+}
+
+// A primary has one standby. So it has given up the caller if it has counted as many pairings
+// itself, although it does not remember that one. The caller's promotion must then make a fork.
+OptionalChange note_given_up(const SiteView& site, const std::string& pair, const std::string& key,
+                             const Standing& other) {
+  if (knows_pair(site, pair) || site.record.epoch == 0) return std::nullopt;
+  const auto ended = std::ranges::find(other.partings, pair, &Parting::pair);
+  const bool has_ended = ended != other.partings.end();
+  const uint64_t pairings = has_ended ? ended->pairings : other.pairings;
+  if (pairings > site.record.pairings) return std::nullopt;
+  const uint64_t epoch = !has_ended ? other.epoch : ended->epoch - (ended->superseded ? 1 : 0);
+  ChangeSite change{.formers = site.formers};
+  remember(*change.formers,
+           {.pair = pair, .key = key, .peer = {}, .epoch = epoch, .pairings = pairings});
   return change;
 }
 
@@ -411,14 +430,16 @@ Status check_enrolment(const SiteView& site, const std::string& pair, const Enro
   const SiteRecord& record = site.record;
   const bool is_present = record.pair == pair && is_sent_by(request, record.peer, record.pairings);
   const FormerSite* const former = find_former(site, pair);
-  const bool is_former_primary = former != nullptr && former->superseded &&
-                                 is_sent_by(request, former->peer, former->pairings);
-  const bool known = is_present || is_former_primary;
+  // A detached standby that starts from an older directory is fenced, and so compares anew.
+  const bool is_former = former != nullptr && (former->superseded || request.refills) &&
+                         is_sent_by(request, former->peer, former->pairings);
+  const bool known = is_present || is_former;
   if (request.has_data && !known) {
     return refuse(
         "the data of this cluster did not come from it, and would be deleted: a new standby must "
         "be an empty cluster. If it is a former partner with a new address, name an earlier one in "
-        "--own-url too");
+        "--own-url too. If it has started from an older directory, `drumlin admin site promote` "
+        "here keeps the newer data");
   }
   if (!is_present && (record.role == SiteRole::kPrimary || record.step == SiteStep::kFencing)) {
     return refuse("it can have one standby, and is paired with " +
@@ -549,7 +570,11 @@ ChangeSite fence(const SiteView& site, uint64_t epoch, shard::Cut kept) {
   DRUMLIN_CHECK_GE(epoch, site.record.epoch);
   SiteRecord record = with_role(site, SiteRole::kFenced);
   record.epoch = epoch;
-  const shard::SiteMoment moment{.time = kept.time, .serial = site.moment.serial};
+  if (site.record.role == SiteRole::kAlone) distrust_versions(kept);
+  // This site may have started from an older directory, so it is sure only of its own moment.
+  const WallTime own = site.record.role == SiteRole::kFenced ? site.moment.local : site.moment.time;
+  const shard::SiteMoment moment{
+      .time = kept.time, .local = std::min(kept.time, own), .serial = site.moment.serial};
   return {.record = std::move(record), .moment = moment, .cut = std::move(kept), .contact = true};
 }
 
@@ -586,15 +611,15 @@ const FormerSite* find_former(const SiteView& site, const std::string& pair) {
   return found == site.formers.each.end() || is_partner(site.record, pair) ? nullptr : &*found;
 }
 
+bool knows_pair(const SiteView& site, const std::string& pair) {
+  return is_partner(site.record, pair) || find_former(site, pair) != nullptr;
+}
+
 bool accepts_greeting(const SiteView& site, const std::string& pair, const std::string& cluster,
                       const Standing& other) {
   if (knows_pair(site, pair)) return true;
   const SiteRecord& record = site.record;
-  // The caller may be a detached standby that this site has forgotten. Its drill must not stop it.
-  const bool may_have_forgotten =
-      other.pairings <= record.pairings &&
-      (record.pair == pair || site.formers.each.size() >= FormerSites::kMax);
-  return !may_have_forgotten && takes_writes(record.role) && other.owner == record.owner &&
+  return takes_writes(record.role) && other.owner == record.owner &&
          other.origin == origin_of(record.origin, cluster);
 }
 
@@ -628,6 +653,7 @@ OptionalChange react(const SiteView& site, const std::string& pair, const std::s
   if (record.role == SiteRole::kStandby) return follow_primary(site, pair, other);
   // A frozen site decides at the first greeting after its step.
   if (!takes_writes(record.role) || other.owner != record.owner) return std::nullopt;
+  if (OptionalChange given_up = note_given_up(site, pair, key, other)) return given_up;
   const Standing own = standing_of(site, pair, cluster);
   // The one that was set apart leaves when it reads the other's standing.
   if (const bool leaves = was_set_apart(own, other); leaves != was_set_apart(other, own))

@@ -79,6 +79,7 @@ ChangeSite forget_partner(const SiteView& site, uint64_t new_owner);
 bool is_partner(const shard::SiteRecord& record, const std::string& pair);
 // Null if the pair is the present one, or unknown.
 const shard::FormerSite* find_former(const SiteView& site, const std::string& pair);
+bool knows_pair(const SiteView& site, const std::string& pair);
 // Whether the site answers a greeting in that pair. It does if it knows the pair, or if the other
 // continues its history: then this site has started from a directory from before the pairing.
 // `cluster`, here and below: the id of this one.

@@ -56,6 +56,8 @@ struct Settings {
   uint64_t feed_bytes = 0;  // as shard::FeedLimits::site_bytes
   Duration cut_interval = 1s;
   std::function<std::string()> cluster_id = {};
+  // Until then the id derives from the settings, so an earlier cluster may have had it too.
+  std::function<bool()> has_final_id = {};
   // Asks the nodes of this cluster. Yields.
   std::function<shard::Unreadable()> find_unreadable = {};
   std::function<Result<router::RemoteRecords>()> read_tiers = {};  // yields

@@ -176,6 +176,8 @@ class Writers(WithForks):
                 self.sites.link.mend()
                 self.await_role(self.first, "fenced")
                 self.api(self.first, 403, "PUT", "/v1/kv/keys/k", b"old")
+                headers = self.first.s3().list_buckets()["ResponseMetadata"]["HTTPHeaders"]
+                self.assertRegex(headers["x-drumlin-as-of"], "^1970-")  # it may lack anything
                 self.api(self.second, 204, "PUT", "/v1/kv/keys/k", b"new")
                 lost = two_sites.command(self.first.cluster, "lost", "--json")
                 self.assertEqual(lost.returncode, 1)  # it cannot know what was deleted
@@ -184,6 +186,29 @@ class Writers(WithForks):
                 self.follow(self.first, "--discard-lost")
                 self.assertEqual(self.api(self.first, 200, "GET", "/v1/kv/keys/k")["value"], b"new")
                 self.assert_no_differences(self.first)
+
+    def test_an_older_directory_lists_its_writes_although_switches_have_raised_the_versions(self) -> None:
+        for copied_when_paired in (False, True):
+            with self.subTest(copied_when_paired=copied_when_paired):
+                self.start()
+                self.api(self.first, 201, "PUT", "/v1/kv/keys")
+                self.api(self.first, 204, "PUT", "/v1/kv/keys/at-both", b"v")
+                if copied_when_paired:
+                    self.follow(self.second)
+                self.copy_directories(self.first)
+                self.follow(self.second)
+                self.site(self.second, "switch")
+                self.site(self.first, "switch")
+                self.catch_up(self.second)
+                self.sites.link.cut()
+                self.start_from_copies(self.first)
+                eventually(lambda: call_api(self.first, "PUT", "/v1/kv/keys/only-here", b"v")[0] == 204)
+                self.site(self.second, "promote")
+                self.sites.link.mend()
+                self.await_role(self.first, "fenced")
+                listed = two_sites.command(self.first.cluster, "lost", "--json").stdout
+                self.assertIn('"only-here"', listed)
+                self.assertEqual('"at-both"' in listed, not copied_when_paired)
 
     def test_a_new_cluster_at_the_address_of_a_former_primary_is_not_fenced(self) -> None:
         self.start()
@@ -330,7 +355,7 @@ class Rights(WithForks):
         eventually(lambda: call_api(self.first, "GET", "/health/ready")[0] == 503)
         dee = self.client_of(self.first, keys["dee"])
         headers = dee.head_object(Bucket="data", Key="k")["ResponseMetadata"]["HTTPHeaders"]
-        self.assertEqual(headers["x-drumlin-as-of"], self.status(self.first)["as_of"])
+        self.assertLessEqual(headers["x-drumlin-as-of"], self.status(self.first)["as_of"])
         self.admin(self.first, "keys", "delete", keys["dee"]["access_key"])
         self.assert_s3_error("InvalidAccessKeyId", dee.get_object, Bucket="data", Key="k")
         self.refused(self.drumlin(self.first, "admin", "users", "enable", "bob"), "takes no writes")

@@ -211,20 +211,25 @@ TEST(RoleEnumeration, ADirectoryFromBeforeTheFirstPairingIsFencedAndCanFollow) {
 TEST(RoleEnumeration, AnUnknownPairIsAcceptedOnlyFromTheSameHistory) {
   Standing caller{.cluster = "B", .epoch = 2, .pairings = 1};
   caller.origin = "A";
-  SiteView site;
+  const SiteView site;
   EXPECT_TRUE(accepts_greeting(site, "AB", "A", caller));
   EXPECT_FALSE(accepts_greeting(site, "AB", "another cluster at that address", caller));
   SiteView fork;
   fork.record.owner = 7;
   EXPECT_FALSE(accepts_greeting(fork, "AB", "A", caller));
-  SiteView detached_below_level_25;
-  detached_below_level_25.record.pair = "AB";
-  detached_below_level_25.record.pairings = caller.pairings;
-  EXPECT_FALSE(accepts_greeting(detached_below_level_25, "AB", "A", caller));
-  site.formers.each.resize(shard::FormerSites::kMax);
-  EXPECT_TRUE(accepts_greeting(site, "AB", "A", caller));
-  site.record.pairings = 9;
-  EXPECT_FALSE(accepts_greeting(site, "AB", "A", caller));
+}
+
+TEST(RoleEnumeration, AnOlderDirectoryThatHasGotAnotherStandbyIsNotFencedByTheFirst) {
+  for (const bool heard_as_standby : {false, true}) {
+    ThreeClusters world(/*with_copy=*/true);
+    world.start_from_copy();
+    world.follow(2, 0, Answer::kArrives);
+    if (heard_as_standby) world.greet(1, world.record(1).pair, Answer::kArrives);
+    world.command(1, begin_promotion);
+    ASSERT_TRUE(settle(world));
+    EXPECT_EQ(world.record(0).role, shard::SiteRole::kPrimary);
+    EXPECT_NE(world.record(1).owner, world.record(0).owner);
+  }
 }
 
 // Until then the former primary may have sent to them.

@@ -67,10 +67,12 @@ void ThreeClusters::store(size_t cluster, std::optional<ChangeSite> change) {
   if (change) apply_change(clusters_.at(cluster).site, std::move(*change));
 }
 
-// As good as a random number, because each fork has a higher epoch or another owner before it.
+// As good as a random number, because each fork has a higher epoch or another owner before it,
+// unless an older directory repeats it.
 uint64_t ThreeClusters::new_owner(size_t cluster) const {
   constexpr uint64_t kBase = 32;
-  return (((record(cluster).owner * kBase) + record(cluster).epoch) * kBase) + cluster + 1;
+  const size_t drawn = cluster + 1 + (went_back_ ? kCount : 0);
+  return (((record(cluster).owner * kBase) + record(cluster).epoch) * kBase) + drawn;
 }
 
 std::optional<size_t> ThreeClusters::partner_of(size_t cluster) const {

@@ -288,7 +288,10 @@ int run_admin_site_lost(const Settings& settings, bool as_json) {
         target = "/v1/site/lost?after=" + percent_encode(text_in(page, "next"));
         continue;
       }
-      fmt::print(as_json ? stderr : stdout, "{} changes after {}\n", count, text_in(page, "as_of"));
+      const std::string as_of = text_in(page, "as_of");
+      fmt::print(
+          as_json ? stderr : stdout, "{} changes{}\n", count,
+          as_of.starts_with("1970-") ? ", which the primary may have too" : " after " + as_of);
       break;
     }
     if (complete) return {};

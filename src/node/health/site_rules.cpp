@@ -26,7 +26,7 @@ void site_writes_stopped(const Facts& facts, Findings& out) {
 
 void site_fenced(const Facts& facts, Findings& out) {
   if (facts.site.role != "fenced") return;
-  out.push_back({"the standby was promoted, and this cluster is fenced",
+  out.push_back({"the other site has taken over, and this cluster is fenced",
                  "writes are refused, and reads lack what the new primary has written",
                  fmt::format("send clients to the new primary, run `drumlin admin site lost`, and "
                              "then `drumlin admin site follow {}`",

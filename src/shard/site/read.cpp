@@ -212,7 +212,9 @@ Result<std::optional<AppendBase>> extended_by(const Source& from, const SiteItem
 }
 
 // Without the feed, deletions and changes of the catalogue have left no trace.
-Status list_later_versions(const Source& from, const ListLost& list, PageBuilder& out) {
+// `settled`: the successor has the objects up to this version.
+Status list_later_versions(const Source& from, const ListLost& list, uint64_t settled,
+                           PageBuilder& out) {
   out.page.state = SitePage::State::kGap;
   DRUMLIN_ASSIGN(const ItemList items,
                  list_items(from.view, from.keys, std::nullopt, list.last, {}, kMaxComparedItems));
@@ -222,7 +224,7 @@ Status list_later_versions(const Source& from, const ListLost& list, PageBuilder
     if (!value) continue;
     DRUMLIN_ASSIGN(const auto version, VersionItem::decode(*value, VersionName::parse(name).id));
     const ObjectRecord& object = version.kept.object;
-    if (object.version <= list.kept.settled) continue;
+    if (object.version <= settled) continue;
     DRUMLIN_TRY(out.add({name, std::move(value), object.modified, /*fresh=*/true}, false));
     if (out.page.items.size() < list.limit) continue;
     out.page.last = name;
@@ -342,7 +344,10 @@ Result<std::string> answer(const Source& from, const ListLost& list) {
   } else if (from.locks.has_writers()) {
     page.more = page.waiting = true;
   } else if (!has_cut || std::max(list.after, list.kept.at.index) < from.state.site.feed.since) {
-    DRUMLIN_TRY(list_later_versions(from, list, out));
+    // The versions of another history say nothing of this one, and may be far higher.
+    const uint64_t settled =
+        has_cut ? list.kept.settled : std::min(list.kept.settled, from.state.site.feed.saved);
+    DRUMLIN_TRY(list_later_versions(from, list, settled, out));
   } else {
     const uint64_t after = std::max(list.after, list.kept.at.index);
     size_t rows = 0;
