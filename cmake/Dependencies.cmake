@@ -2,6 +2,7 @@
 # uses in LIBS; tools/layers.py knows which room may include which library's headers.
 option(DRUMLIN_PORTABLE "link everything but glibc statically, as releases are" OFF)
 option(DRUMLIN_TESTS "tests, the simulator, fuzzers and benchmarks, with the libraries that they need" ON)
+option(DRUMLIN_SIMULATOR "the simulator also without DRUMLIN_TESTS, as in releases" OFF)
 
 # All that are missing are named at once, so that one installation is enough.
 set(missing_libraries)

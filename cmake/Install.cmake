@@ -11,8 +11,9 @@ install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/drumlin)
 # The manual, under the names by which alerts and help texts refer to it, and the programs that it explains.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DESTINATION share/doc/drumlin
   PATTERN __pycache__ EXCLUDE)
-# Notices of the libraries inside a portable binary; tools/package writes them.
-install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION share/doc/drumlin OPTIONAL)
+# Notices and versions of the libraries inside a portable binary; tools/package writes them.
+install(FILES ${PROJECT_BINARY_DIR}/libraries/drumlin/copyright ${PROJECT_BINARY_DIR}/libraries/drumlin/libraries.cdx.json
+  DESTINATION share/doc/drumlin OPTIONAL)
 
 # The prefix is known only now, so these are made during the installation.
 set(DRUMLIN_INSTALLED ${PROJECT_BINARY_DIR}/installed)

@@ -48,23 +48,43 @@ foreach(name IN ITEMS lz4 zstd)
   target_link_libraries(${name} INTERFACE ${name}::${name})
 endforeach()
 
-# ISA-L has no archive, so one is compiled from the source of the installed package. The version is
-# a part of the command, which therefore runs again after an upgrade.
+# drumlin_compile_source(<script> <source package> <version> <files> ...)
+#
+# Target <script>_archives makes the files, in portable/. The version is a part of the command, which therefore runs
+# again after an upgrade. packaging/libraries.py reads the versions from portable/sources.txt.
+set(portable ${PROJECT_BINARY_DIR}/portable)
+file(WRITE ${portable}/sources.txt "")
+function(drumlin_compile_source script package version)
+  set(scripts ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/portable)
+  list(TRANSFORM ARGN PREPEND ${portable}/${package}/)
+  add_custom_command(OUTPUT ${ARGN}
+    COMMAND ${CMAKE_COMMAND} -E env CC=${CMAKE_C_COMPILER} AR=${CMAKE_AR} MACHINE=${CMAKE_SYSTEM_PROCESSOR}
+            ${scripts}/${script} ${version} ${portable}/${package}
+    DEPENDS ${scripts}/${script}
+    COMMENT "Compiling ${package} ${version} from Debian's source package" VERBATIM)
+  add_custom_target(${script}_archives DEPENDS ${ARGN})
+  file(APPEND ${portable}/sources.txt "${package} ${version}\n")
+endfunction()
+
+# ISA-L has no archive, so one is compiled from the source of the installed package.
 execute_process(COMMAND dpkg-query --show "--showformat=\${source:Version}" libisal-dev
   OUTPUT_VARIABLE isal_version RESULT_VARIABLE isal_unknown)
 if(isal_unknown)
   message(FATAL_ERROR "DRUMLIN_PORTABLE needs Debian's package libisal-dev; run tools/deps")
 endif()
-set(isal_archive ${PROJECT_BINARY_DIR}/portable/libisal.a)
-add_custom_command(OUTPUT ${isal_archive}
-  COMMAND ${CMAKE_CURRENT_LIST_DIR}/portable/isal ${isal_version} ${isal_archive}
-  DEPENDS ${CMAKE_CURRENT_LIST_DIR}/portable/isal
-  COMMENT "Compiling ISA-L ${isal_version} from Debian's source package" VERBATIM)
-add_custom_target(isal_archive DEPENDS ${isal_archive})
+drumlin_compile_source(isal libisal ${isal_version} libisal.a)
 add_library(isal::isal STATIC IMPORTED)
-set_target_properties(isal::isal PROPERTIES IMPORTED_LOCATION ${isal_archive})
-add_dependencies(isal::isal isal_archive)
+set_target_properties(isal::isal PROPERTIES IMPORTED_LOCATION ${portable}/libisal/libisal.a)
+add_dependencies(isal::isal isal_archives)
 set(DRUMLIN_ISAL isal::isal)
+
+# Only the archives are newer than the system's. OpenSSL 3 keeps its ABI, so the objects stay those of every other build.
+execute_process(COMMAND ${CMAKE_CURRENT_LIST_DIR}/portable/source openssl --version trixie
+  OUTPUT_VARIABLE openssl_version OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+drumlin_compile_source(openssl openssl ${openssl_version} libcrypto.a libssl.a)
+set_target_properties(OpenSSL::Crypto PROPERTIES IMPORTED_LOCATION ${portable}/openssl/libcrypto.a)
+set_target_properties(OpenSSL::SSL PROPERTIES IMPORTED_LOCATION ${portable}/openssl/libssl.a)
+add_dependencies(OpenSSL::Crypto openssl_archives)
 
 add_test(NAME portable COMMAND ${CMAKE_CURRENT_LIST_DIR}/portable/needs $<TARGET_FILE:drumlin>)
 set_tests_properties(portable PROPERTIES LABELS check)

@@ -15,9 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build" / "package"
-# Licences that ask for no notice in a compiled program: of the compiler's libraries, of the C library's and Valgrind's
-# headers, and of Boost.
-NO_NOTICE = re.compile(r"libc6-dev|linux-libc-dev|libstdc\+\+-\d+-dev|libgcc-\d+-dev|valgrind|libboost.*")
+OLDEST_GLIBC = 36  # 2.36, of Debian 12
 
 
 class ReleaseError(Exception):
@@ -87,55 +85,34 @@ def moment() -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(epoch()))
 
 
-def build() -> None:
+def build(simulator: bool = False) -> None:
     """The portable daemon, in BUILD. Always compiled in the same batches: the bytes depend on them."""
     epoch()  # an error before the long part
     run(ROOT / "tools" / "deps")
     say(f"build {version()} in {BUILD.relative_to(ROOT)}")
+    programs = ["drumlin", "drumlin-sim"] if simulator else ["drumlin"]
     # No build id: it is a hash over the debug information too, which names folders and is stripped later.
     run("cmake", "--preset", "release", "-B", BUILD, "-DDRUMLIN_UNITY=ON", "-DDRUMLIN_PORTABLE=ON",
-        "-DDRUMLIN_TESTS=OFF", "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--build-id=none",
+        "-DDRUMLIN_TESTS=OFF", "-DDRUMLIN_SIMULATOR=ON", "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--build-id=none",
         "-DCMAKE_SKIP_INSTALL_ALL_DEPENDENCY=ON", "--log-level=WARNING")
-    run("cmake", "--build", BUILD, "--target", "drumlin")
-    needed = needed_libraries(BUILD / "bin" / "drumlin")
-    foreign = [name for name in needed if not re.match(r"(libc|libm|ld-linux.*)\.so\.", name)]
+    run("cmake", "--build", BUILD, "--target", *programs)
+    for program in programs:
+        check_portable(BUILD / "bin" / program)
+
+
+def check_portable(binary: Path) -> None:
+    foreign = [name for name in needed_libraries(binary) if not re.match(r"(libc|libm|ld-linux.*)\.so\.", name)]
     if foreign:
-        raise ReleaseError(f"the daemon needs {', '.join(foreign)}, and a portable one only libc and libm; "
+        raise ReleaseError(f"{binary.name} needs {', '.join(foreign)}, and a portable program only libc and libm; "
                            f"remove {BUILD} if it was configured otherwise")
-    (BUILD / "copyright").write_text(notices(), encoding="utf-8")
+    newest = max(map(int, re.findall(r"Name: GLIBC_2\.(\d+)", output("readelf", "--version-info", binary))))
+    if newest > OLDEST_GLIBC:
+        raise ReleaseError(f"{binary.name} needs glibc 2.{newest}, and releases must run with 2.{OLDEST_GLIBC}; "
+                           "build them on Debian 12")
 
 
 def needed_libraries(binary: Path) -> list[str]:
     return re.findall(r"\(NEEDED\).*\[(.*)\]", output("readelf", "--dynamic", binary))
-
-
-def notices() -> str:
-    """Licences of the libraries that are compiled into the daemon, from the Debian packages that its objects include
-    and that it is linked from."""
-    inputs = output("ninja", "-C", BUILD, "-t", "inputs", "drumlin").splitlines()
-    objects = [name for name in inputs if name.endswith(".o")]
-    archives = {name for name in inputs if re.fullmatch(r"/usr/lib/.*\.a", name)}
-    headers = set(re.findall(r"^ +(/usr/\S+)$", output("ninja", "-C", BUILD, "-t", "deps", *objects), re.MULTILINE))
-    if not archives or not headers:
-        raise ReleaseError("ninja does not say what the daemon was built from")
-    embedded = {name for name in inputs if name.startswith("/usr/share/nodejs/")}  # the console's library
-    if not embedded:
-        raise ReleaseError("ninja does not say what the console was built from")
-    packages = set()
-    for line in output("dpkg-query", "--search", *sorted(headers | archives | embedded)).splitlines():
-        names, _, _ = line.partition(": ")
-        packages.add(names.split(",")[0].split(":")[0])
-    head = f"Drumlin {version()} is under the Apache License 2.0; on Debian: /usr/share/common-licenses/Apache-2.0."
-    parts = [f"{head}\nThe program contains parts of the libraries below.\n"]
-    for package in sorted(packages):
-        text = Path("/usr/share/doc") / package / "copyright"
-        if NO_NOTICE.fullmatch(package):
-            continue
-        if not text.is_file():
-            raise ReleaseError(f"{text} is not there, and its licence has to come with the program; "
-                               f"is this system without /usr/share/doc?")
-        parts.append(f"\n{'=' * 100}\n{package}\n\n{text.read_text(encoding='utf-8', errors='replace')}")
-    return "".join(parts)
 
 
 def install(tree: Path) -> None:

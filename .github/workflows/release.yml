@@ -9,7 +9,12 @@ permissions: {}
 jobs:
   # No compiler cache: a release contains nothing that another workflow has built.
   build:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     container: debian:12
     permissions:
@@ -26,7 +31,7 @@ jobs:
       - run: tools/release "${GITHUB_REF_NAME#v}" --out build/dist
       - uses: actions/upload-artifact@v7
         with:
-          name: release
+          name: ${{ matrix.architecture }}
           path: build/dist
           if-no-files-found: error
 
@@ -39,9 +44,11 @@ jobs:
       contents: write
     steps:
       - uses: actions/download-artifact@v8
-        with:
-          name: release
-      - run: sha256sum --check SHA256SUMS
+      - name: Join the files of both architectures
+        run: |
+          mv amd64/drumlin* arm64/drumlin* amd64/NOTES.md .
+          cat amd64/SHA256SUMS arm64/SHA256SUMS > SHA256SUMS
+          sha256sum --check SHA256SUMS
       - name: Create the draft
         env:
           GH_REPO: ${{ github.repository }}

@@ -234,4 +234,4 @@ if __name__ == "__main__":
     if why := manifests.install_helm():
         print(f"SKIPPED: {why}", file=sys.stderr)
         sys.exit(machine.SKIPPED)
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -37,6 +37,8 @@ DIST = ROOT / "build" / "package" / "dist"
 NAME = f"drumlin-{release.version()}-linux-{release.architecture()}"
 DEB = DIST / f"drumlin_{release.version()}_{release.architecture()}.deb"
 TAR = DIST / f"{NAME}.tar.gz"
+SIMULATOR = DIST / f"drumlin-sim-{release.version()}-linux-{release.architecture()}.tar.gz"
+LIBRARIES = DIST / f"{NAME}.cdx.json"
 IMAGE = DIST / "drumlin.oci.tar"
 
 SKIPPED = 77  # tests/packaging/CMakeLists.txt tells ctest
@@ -61,7 +63,7 @@ def main() -> None:
             sys.exit(SKIPPED)
         os.environ[INSIDE] = "yes"
         os.execvp(apart[0], [*apart, sys.executable, *sys.argv])
-    unittest.main()
+    unittest.main(verbosity=2)
 
 
 def wait_until(what: str, done: Callable[[], bool], timeout: float = READY_S) -> None:
