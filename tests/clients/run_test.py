@@ -233,6 +233,15 @@ class Progress(unittest.TestCase):
         self.assertRegex(shown, r"building Drumlin, \d+ s: \[2/3\] file2.cpp")
         self.assertTrue(shown.endswith("\r\x1b[K"), "the line is left behind")
 
+    def test_the_time_left_goes_by_the_sizes_of_the_files(self) -> None:
+        self.script("tools/lib/build_weights.py", "print('weight 1 a/small.o\\nweight 6 a/large.o')", "")
+        self.script("bin/cmake", '[[ $1 == --build ]] || exit 0; sleep 10; echo "[1/2] Building CXX object a/small.o"')
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.assertEqual(self.run_it(stderr=theirs).returncode, 0)
+        os.close(theirs)
+        self.assertRegex(os.read(ours, 65536).decode(), r"\[1/2\] small, about \d+ min")
+
     def test_a_failed_build_shows_its_first_error(self) -> None:
         self.script("bin/cmake", """[[ $1 == --build ]] || exit 0
 for i in {1..99}; do echo "[$i/200] Building CXX object a$i.cpp.o"; done
