@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -34,11 +35,14 @@ SANITIZERS = {
     "UBSAN_OPTIONS": "print_stacktrace=1:abort_on_error=1",
     "TSAN_OPTIONS": f"halt_on_error=1:second_deadlock_stack=1:suppressions={ROOT}/tests/tsan.supp",
 }
-# What tests without a program of their own name run. The micro benchmarks are only compiled, with the usual tests, so
-# that a change that breaks them is noticed.
-BINARIES = {"clients": ["drumlin", "drumlin-bench"], "round": ["benchmarks"], "sim": ["drumlin-sim"],
-            "drumlin-sim": ["drumlin-sim"], "package": ["drumlin"], "upgrade": ["drumlin"], "soak": ["drumlin"],
-            "upgrade-latest": ["drumlin"], "kubernetes": ["drumlin"], "kubernetes-upgrade": ["drumlin"]}
+# What tests without a program of their own name run. The benchmarks are compiled with the slow tests, so that a change
+# that breaks them is noticed.
+BINARIES = {
+    "clients": ["drumlin"], "drumlin-bench": ["drumlin-bench"], "slow": ["benchmarks", "drumlin-bench"],
+    "sim": ["drumlin-sim"], "drumlin-sim": ["drumlin-sim"], "package": ["drumlin", "drumlin-sim"],
+    "upgrade": ["drumlin"], "upgrade-latest": ["drumlin"], "soak": ["drumlin"],
+    "kubernetes": ["drumlin"], "kubernetes-upgrade": ["drumlin"],
+}
 
 
 class Failure(Exception):
@@ -71,6 +75,7 @@ class Run:
     outcomes: list[Outcome] = dataclasses.field(default_factory=list)
     notes: list[str] = dataclasses.field(default_factory=list)
     test_seconds: float = 0.0  # in ctest
+    needs_all_tools: bool = False  # in continuous integration, where nobody would read of a skipped test
 
 
 def say(text: str) -> None:
@@ -172,6 +177,7 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
     # Two slots a processor: tests that compute take two of them, those that mostly wait take one.
     subprocess.run(["ctest", "--test-dir", f"build/{preset}", "-j", str(2 * run.jobs), "--output-on-failure",
                     "--no-tests=error", "--output-junit", str(report), "--test-output-size-failed", "1000000",
+                    "--test-output-size-passed", "100000",
                     "--test-output-truncation", "head", "-R", f"^({names})$"],
                    cwd=ROOT, check=False, env={**SANITIZERS, **os.environ})
     run.test_seconds += time.monotonic() - began
@@ -184,13 +190,28 @@ def ctest(run: Run, preset: str, tests: Sequence[Test]) -> None:
         if case is None:
             run.outcomes.append(Outcome(test.name + suffix, 0.0, False))
             continue
+        output = case.findtext("system-out") or ""
         why = case.find("skipped")
         if why is not None and why.get("message", "").startswith("SKIP_RETURN_CODE"):
-            said = (case.findtext("system-out") or "").strip().rpartition("\n")[2]
-            run.notes.append(f"SKIPPED: {test.name}{suffix}: {said[:200]}")
+            note_skip(run, test.name + suffix, output.strip().rpartition("\n")[2])
             continue
-        run.outcomes.append(Outcome(test.name + suffix, float(case.get("time") or 0), case.get("status") == "run",
-                                    case.findtext("system-out") or ""))
+        for reason in skipped_cases(output):
+            note_skip(run, f"a part of {test.name}{suffix}", reason)
+        seconds = float(case.get("time") or 0)
+        run.outcomes.append(Outcome(test.name + suffix, seconds, case.get("status") == "run", output))
+
+
+def skipped_cases(output: str) -> list[str]:
+    """The reasons that a verbose run of Python's unittest has given, each once."""
+    return sorted({found[1] for found in re.findall(r"skipped (['\"])(.*)\1$", output, re.MULTILINE)})
+
+
+def note_skip(run: Run, name: str, reason: str) -> None:
+    """A reason names tools/deps or tools/venv if that should have installed what is missing."""
+    run.notes.append(f"SKIPPED: {name}: {reason[:200]}")
+    can_install = "micromamba" not in reason or shutil.which("micromamba") is not None
+    if run.needs_all_tools and can_install and re.search(r"tools/(deps|venv)", reason):
+        run.outcomes.append(Outcome(name, 0.0, False, reason))
 
 
 def step(run: Run, name: str, words: Sequence[str]) -> None:
@@ -216,8 +237,15 @@ def usual(test: Test) -> bool:
     return bool(test.labels & {"core", "check", "sim", "round"})
 
 
-def quick(test: Test) -> bool:
-    return usual(test) and "slow" not in test.labels
+# Compiling all core suites takes as long as compiling the server. So a run without options has those of the protocols
+# and the storage, and leaves the other rooms to the simulator and the real clients unless they are being changed.
+FIRST_ROOMS = {"runtime", "raft", "wal", "bodies", "txn", "tools"}
+
+
+def quick(changed: set[str]) -> Callable[[Test], bool]:
+    rooms = FIRST_ROOMS | changed
+    return lambda test: (usual(test) and "slow" not in test.labels
+                         and ("core" not in test.labels or bool(test.labels & rooms)))
 
 
 def other_clients(test: Test) -> bool:
@@ -296,7 +324,7 @@ PARTS = {
     "fuzz": Part(780, "each decoder of foreign bytes under libFuzzer, 5 s",
                  steps("fuzz", "tools/fuzz", "--seconds", "5")),
     "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan", with_asan("asan-sim")),
-    "packages": Part(300, "the Debian package, the archive and the image, each on a root file system of its own",
+    "packages": Part(450, "the Debian package, the archive and the image, each on a root file system of its own",
                      suites("release", labelled("package"), "of packages")),
     "kubernetes-upgrade": Part(240, "the latest release's chart upgraded; a rollout with a pod down; new drives",
                                suites("release", labelled("kubernetes-upgrade"), "of the chart's upgrade")),
@@ -315,6 +343,8 @@ PARTS = {
                  suites("release", labelled("soak"), "a soak"), in_turn=False),
     "debian13": Part(1500, "the usual tests on a bare Debian 13, and its server on this one's data",
                      platform("debian13"), in_turn=False),
+    "arm64": Part(1200, "the server for 64-bit ARM under qemu, with real clients and in a cluster with this one",
+                  platform("arm64"), in_turn=False),
 }
 
 
@@ -365,7 +395,7 @@ def take_turn(run: Run, limit: int) -> None:
         run_part(run, name)
         done.append(name)
     left = [name for name in parts_in_turn() if name not in done]
-    run.notes.append(f"parts in this turn: {', '.join(done) or 'none, the machine is too slow'}")
+    run.notes.append(f"parts in this turn: {', '.join(done) or 'none, for lack of time'}")
     run.notes.append(f"parts for other turns: {', '.join(left)} (tools/test --part NAME)")
 
 
@@ -409,7 +439,8 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 def choose(run: Run, options: argparse.Namespace) -> None:
     preset, what = "release", "usual"
-    wanted: Callable[[Test], bool] = usual if options.all or options.turn is not None else quick
+    first = quick(changed_rooms())
+    wanted: Callable[[Test], bool] = usual if options.all or options.turn is not None else first
     if options.regex is not None:
         wanted, what = everything, "named so"
     for flag, of_preset, label in (("asan", "asan", "core"), ("clang", "clang", "core"), ("tsan", "tsan", "host")):
@@ -427,6 +458,9 @@ def choose(run: Run, options: argparse.Namespace) -> None:
         return
     pattern = re.compile(options.regex or "")
     run_tests(run, preset, lambda test: wanted(test) and pattern.search(test.name) is not None, what)
+    if wanted is first:
+        left = sum(usual(test) and not first(test) for test in known_tests(preset))
+        run.notes.append(f"not run: {left} further suites of continuous integration; tools/test --turn 0 has them too")
     if options.all or options.turn is not None:
         run.notes.append(build_times.report(BUILD / preset / ".ninja_log"))
     if options.all:
@@ -469,7 +503,7 @@ def main(arguments: Sequence[str]) -> int:
     options = parse(arguments)
     if options.list:
         return show_list()
-    run = Run(options.jobs)
+    run = Run(options.jobs, needs_all_tools=options.turn is not None)
     try:
         choose(run, options)
     except Failure as failure:

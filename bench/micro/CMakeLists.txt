@@ -1,4 +1,4 @@
-# Google Benchmark over the hot pieces, in one program. `ninja benchmarks` and tools/test build it, `all` does not.
+# Google Benchmark over the hot pieces, in one program. `ninja benchmarks` and .ci/run build it, `all` does not.
 drumlin_schema(bench_schema bench/micro record.capnp)
 drumlin_batches(batches drumlin-benchmarks
   apply_bench.cpp auth_bench.cpp coding_bench.cpp listing_bench.cpp records_bench.cpp

@@ -3,9 +3,10 @@
 if(NOT TARGET drumlin)
   return()
 endif()
+# With -v a suite says why it has skipped a case, which tools/test reports.
 function(clients_test test script)
   add_test(NAME clients_${test}
-    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/clients/${script}_test.py ${ARGN}
+    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/clients/${script}_test.py -v ${ARGN}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(clients_${test} PROPERTIES LABELS "clients;venv" TIMEOUT 600
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;DRUMLIN_BENCH_CLIENT=$<TARGET_FILE:drumlin-bench>;PYTHONDONTWRITEBYTECODE=1")
@@ -146,6 +147,7 @@ foreach(world IN ITEMS Http1 Tls1 Http3 Tls3)
   string(TOLOWER ${world} name)
   clients_test(matrix_${name} matrix ${world})
 endforeach()
+set_property(TEST clients_bench clients_nats clients_kafka APPEND PROPERTY LABELS drumlin-bench)
 # The round of tools/test: every client, one node and three, both protocols.
 foreach(name IN ITEMS boto3 bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load sites_under_faults lost_disks)
   set_property(TEST clients_${name} APPEND PROPERTY LABELS round)

@@ -59,7 +59,7 @@ class WithArchives(WithTenants):
     def unzip(self, archive: bytes) -> tuple[int, dict[str, bytes]]:
         """The exit code, and all files that appear in the target folder or beside it."""
         if not shutil.which("unzip"):
-            self.skipTest("there is no unzip")
+            self.skipTest("there is no unzip; tools/deps installs it")
         place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         done = subprocess.run(["unzip", "-qn", self.saved(archive), "-d", place / "out"], capture_output=True,
                               env={**os.environ, "LC_ALL": "C.UTF-8"}, check=False)

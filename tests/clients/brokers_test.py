@@ -154,7 +154,8 @@ class ToNats(WithBrokers):
         self.assertEqual(len(nats.messages()), 300)
 
 
-@unittest.skipUnless(os.path.exists(f"{KAFKA}/pom.xml") and shutil.which("kcat"), "Kafka or kcat is missing")
+@unittest.skipUnless(os.path.exists(f"{KAFKA}/pom.xml") and shutil.which("kcat"),
+                     "Kafka or kcat is missing; tools/venv and tools/deps install them")
 class ToKafka(WithBrokers):
     kafka: Kafka
 

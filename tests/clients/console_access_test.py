@@ -76,6 +76,6 @@ class ConsoleAccess(WithConsole, WithRights):
 
 if __name__ == "__main__":
     if CHROMIUM is None:
-        print("skipped: there is no Chromium")
+        print("skipped: there is no Chromium; tools/deps installs it")
         sys.exit(77)
     unittest.main()

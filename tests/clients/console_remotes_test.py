@@ -51,6 +51,6 @@ class ConsoleRemotes(WithConsole):
 
 if __name__ == "__main__":
     if CHROMIUM is None:
-        print("skipped: there is no Chromium")
+        print("skipped: there is no Chromium; tools/deps installs it")
         sys.exit(77)
     unittest.main()

@@ -185,6 +185,6 @@ class ConsoleTest(WithConsole):
 
 if __name__ == "__main__":
     if CHROMIUM is None:
-        print("skipped: there is no Chromium")
+        print("skipped: there is no Chromium; tools/deps installs it")
         sys.exit(77)
     unittest.main()

@@ -108,7 +108,7 @@ class TimesAsAtAmazon(WorldTest):
         self.assertEqual(have_fractions(self.s3), [False] * 6)
 
 
-@unittest.skipUnless(os.access(MC, os.X_OK), "there is no mc")
+@unittest.skipUnless(os.access(MC, os.X_OK), "there is no mc; tools/venv installs it if micromamba is there")
 class TimesAsInMinio(unittest.TestCase):
     def setUp(self) -> None:
         self.server = self.enterContext(DrumlinAsMinio({"DRUMLIN_CLUSTER_SHARDS": "4"}))

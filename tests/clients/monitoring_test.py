@@ -6,6 +6,7 @@ import re
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import typing
@@ -134,10 +135,14 @@ class Monitoring(WorldTest):
                          ['no drumlin_s3_requests_total has class="6xx"', 'no drumlin_s3_requests_total has verb=~".*"',
                           "nothing has the label node", "nothing has the label to"])
 
+    def promtool(self) -> str:
+        found = shutil.which("promtool") or shutil.which("promtool", path=Path(sys.prefix, "promtool/usr/bin"))
+        if found is None:
+            self.skipTest("tools/venv could not fetch promtool")
+        return found
+
     def test_promtool_reads_them(self) -> None:
-        promtool = shutil.which("promtool")
-        if promtool is None:
-            self.skipTest("promtool is not here; Debian has it in the package prometheus")
+        promtool = self.promtool()
         asked = [{"record": "board", "expr": question.expression.replace("$__rate_interval", "5m")}
                  for question in board() if not question.expression.startswith("label_values")]
         with tempfile.NamedTemporaryFile("w", suffix=".yml", encoding="utf-8") as file:
@@ -148,9 +153,7 @@ class Monitoring(WorldTest):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_alerts_of_a_changing_cluster(self) -> None:
-        promtool = shutil.which("promtool")
-        if promtool is None:
-            self.skipTest("promtool is not here; Debian has it in the package prometheus")
+        promtool = self.promtool()
 
         def case(values: dict[str, str], *firing: str) -> dict[str, object]:
             """With these series, one value a minute, exactly these alerts fire after four hours."""

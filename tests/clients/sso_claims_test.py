@@ -267,7 +267,7 @@ class GroupNames(WithProvider):
             iam.remove_user_from_group(GroupName=name, UserName="of-iam")
             iam.delete_group(GroupName=name)
 
-    @unittest.skipUnless(pathlib.Path(MC).exists(), "mc is missing")
+    @unittest.skipUnless(pathlib.Path(MC).exists(), "there is no mc; tools/venv installs it if micromamba is there")
     def test_mc_shows_and_changes_them(self) -> None:
         mc = Mc(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
         mc.alias("d", self.world.nodes[0].s3, *self.root_key())

@@ -85,13 +85,15 @@ function(sim_test name)
   set_tests_properties(sim_${name} PROPERTIES LABELS sim TIMEOUT 600 PROCESSORS 4
     ENVIRONMENT "DRUMLIN_SIM_BINARY=${simulator};PYTHONDONTWRITEBYTECODE=1")
 endfunction()
-sim_test(cli ${Python3_EXECUTABLE} tests/sim/cli_test.py)
-sim_test(explain ${Python3_EXECUTABLE} tests/sim/explain_test.py)
+set(venv_python ${PROJECT_SOURCE_DIR}/build/venv/bin/python)  # with PyYAML and Node.js
+sim_test(cli ${venv_python} tests/sim/cli_test.py)
+sim_test(explain ${venv_python} tests/sim/explain_test.py)
 sim_test(swarm ${Python3_EXECUTABLE} tests/sim/swarm_test.py ${simulator} 80)
 sim_test(corpus ${simulator} corpus verify)
 sim_test(stall ${Python3_EXECUTABLE} tests/sim/stall_test.py ${simulator})
 sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 2)
 sim_test(determinism ${simulator} check-determinism --seeds 1..4)
+set_property(TEST sim_cli sim_explain APPEND PROPERTY LABELS venv)
 # These run one simulator at a time.
 set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
 # Every run of continuous integration has these, but tools/test without options does not wait for them.

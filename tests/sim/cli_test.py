@@ -320,7 +320,7 @@ class Manifests(unittest.TestCase):
         try:
             import yaml  # type: ignore[import-untyped]
         except ImportError:
-            self.skipTest("needs PyYAML")
+            self.skipTest("needs PyYAML, which tools/venv installs")
         manifests = sorted(MANIFESTS.glob("*.y*ml"))
         self.assertGreaterEqual(len(manifests), 3)
         for manifest in manifests:
@@ -343,4 +343,4 @@ class Manifests(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    sys.exit(unittest.main())
+    sys.exit(unittest.main(verbosity=2))

@@ -5,11 +5,14 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
 BINARY = os.environ["DRUMLIN_SIM_BINARY"]
 PARTS = pathlib.Path(__file__).resolve().parents[2] / "sim" / "explain" / "page"
+NODE = shutil.which("node", path=pathlib.Path(sys.prefix, "js")) or shutil.which("node")
+needs_node = unittest.skipUnless(NODE, "needs Node.js, which tools/venv installs")
 WIDTHS = {"steps": 7, "messages": 9, "processes": 5, "faults": 6, "cuts": 4, "requests": 9, "notes": 3}
 # Every key of a bucket once, markup and control characters among them.
 ODD_KEYS = """drumlin-plan 1
@@ -114,11 +117,11 @@ class Explain(unittest.TestCase):
         script = self.directory / "ask.js"
         script.write_text(f"globalThis.document = {{getElementById: () => ({element})}};\n{parts}\n"
                           f"console.log(JSON.stringify({question}));")
-        process = subprocess.run(["node", script], capture_output=True, text=True, check=False)
+        process = subprocess.run([str(NODE), script], capture_output=True, text=True, check=False)
         self.assertEqual(process.returncode, 0, process.stderr)
         return json.loads(process.stdout)
 
-    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
+    @needs_node
     def test_the_script_rebuilds_the_logs(self) -> None:
         _, _, raw = self.explain(ODD_KEYS)
         told = self.ask(raw, """{nodes: replicasOf(0), held: subjectOf(""),
@@ -130,7 +133,7 @@ class Explain(unittest.TestCase):
         self.assertGreater(text, 0)
         self.assertEqual(told["logs"], [[last, applied, text]] * 3)
 
-    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
+    @needs_node
     def test_the_script_finds_what_led_to_a_violation(self) -> None:
         _, _, raw = self.explain(ODD_KEYS + "core 1\n")
         told = self.ask(raw, """(() => {
@@ -146,7 +149,7 @@ class Explain(unittest.TestCase):
         times = [cause[0] for cause in told["causes"]]
         self.assertEqual(times, sorted(times, reverse=True))
 
-    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
+    @needs_node
     def test_the_script_finds_the_request_that_a_violation_names(self) -> None:
         _, _, raw = self.explain(ODD_KEYS + "core 1\n")
         requests = rows(json.loads(raw), "requests")
@@ -157,4 +160,4 @@ class Explain(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -83,6 +83,15 @@ class Changes(unittest.TestCase):
         with unittest.mock.patch.object(suites, "changed_files", lambda: files):
             self.assertEqual(suites.changed_rooms(), {"wal", "kv", "sim", "tools"})
 
+    def test_a_run_without_options_has_the_core_suites_of_first_and_changed_rooms(self) -> None:
+        chosen = suites.quick({"s3"})
+        for labels, wanted in (("core raft", True), ("core s3", True), ("core api", False), ("check", True),
+                               ("sim", True), ("sim slow", False), ("core sim", False), ("clients round", True),
+                               ("clients", False)):
+            test = suites.Test("a", frozenset(labels.split()))
+            self.assertEqual(chosen(test), wanted, labels)
+            self.assertTrue(suites.usual(test) or labels == "clients", "continuous integration has it")
+
     def test_changed_files_are_found_by_git(self) -> None:
         with tempfile.TemporaryDirectory() as directory, unittest.mock.patch.object(
                 suites, "ROOT", pathlib.Path(directory)):
@@ -110,6 +119,24 @@ class Changes(unittest.TestCase):
             with unittest.mock.patch.object(suites, "changed_files", lambda: ["src/b.cpp"]):
                 suites.compile_alone("release")
             self.assertEqual((build / "alone.txt").read_text(), "src/a.cpp\nsrc/b.cpp\n")
+
+
+class Skips(unittest.TestCase):
+    def test_reasons_are_read_from_the_output_of_unittest(self) -> None:
+        output = "a (A.a) ... skipped 'no IPv6'\nb (A.b) ... ok\nc ... skipped \"it's late\"\nd ... skipped 'no IPv6'\n"
+        self.assertEqual(suites.skipped_cases(output), ["it's late", "no IPv6"])
+
+    def test_continuous_integration_fails_for_a_tool_that_should_be_installed(self) -> None:
+        for in_ci, reason, has_micromamba, fails in (
+                (False, "tools/deps installs it", True, False), (True, "tools/deps installs it", True, True),
+                (True, "this machine has no IPv6", True, False),
+                (True, "tools/venv installs it if micromamba is there", True, True),
+                (True, "tools/venv installs it if micromamba is there", False, False)):
+            run = suites.Run(2, needs_all_tools=in_ci)
+            with unittest.mock.patch("shutil.which", return_value="/bin/micromamba" if has_micromamba else None):
+                suites.note_skip(run, "a", reason)
+            self.assertEqual(run.notes, [f"SKIPPED: a: {reason}"])
+            self.assertEqual([outcome.passed for outcome in run.outcomes], [False] * fails, reason)
 
 
 class Summary(unittest.TestCase):
