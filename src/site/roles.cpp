@@ -461,7 +461,7 @@ Status check_enrolment(const SiteView& site, const std::string& pair, const Enro
     return refuse(
         "it would stop its writes until this standby has caught up: follow with --max-lag 0 first");
   }
-  if (request.own.empty() && (!known || (is_present && record.peer.empty())))
+  if (request.own.empty() && (!known || (is_present ? record.peer : former->peer).empty()))
     return refuse("it does not know the address of this cluster: name it with --own-url");
   return {};
 }

@@ -311,6 +311,7 @@ class Standby {
     c_.runtime.probe("site.published");
     if (report_.comparing == 0) return s_.change({.moment = moment});
     report_.comparing = 0;
+    report_.received += s_.link.take_received();  // `site follow` prints it when the copy ends
     return s_.change({.moment = moment, .report = report_});
   }
 
