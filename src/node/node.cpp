@@ -209,7 +209,7 @@ void Node::Parts::build_membership() {
   build(controller, *updater, *reports, *replicas);
   build(catalogue_copy, *registry, *services, *replicas, *router);
   catalogue_copy->load();
-  build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy);
+  build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy, *router);
   build(disk_views, *peer_disks, *replicas);
   build(older_replacement, *updater, *peer_disks, *disk_exchange, *replicas, *disk_views,
         *recovery);

@@ -165,6 +165,10 @@ ShortCuts& Router::cuts() {
   return parts_->cuts;
 }
 
+void Router::forget_own_key() {
+  parts_->encryptor.forget_own_key();
+}
+
 SiteGate& Router::site() {
   return parts_->site;
 }

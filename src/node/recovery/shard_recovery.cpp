@@ -7,6 +7,7 @@
 #include "placement/disks.h"
 #include "placement/restart_rules.h"
 #include "replica/read_state.h"
+#include "router/router.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
 #include "shard/recovery/own_key.h"
@@ -118,6 +119,9 @@ Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
           group->life().restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
       return std::string();
     }
+    case Step::kForgetOwnKey:
+      parts_.router.forget_own_key();
+      return std::string();
     default:
       return Status(Code::kUnsupported, "unknown step of a recovery");
   }
@@ -271,6 +275,22 @@ Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) 
   return unreadable_bodies(plan.remaining, remains);
 }
 
+// A node can have the key in memory, but not yet in its copy of the catalogue. It would go on
+// encrypting with it while the others make a new one. The key's shard is down, so no node can read
+// it again before the restart.
+Status ShardRecovery::forget_lost_key(const Plan& plan, const Remains& remains) {
+  if (!remains.own_key.empty() ||
+      !plan.restarts_shard(shard::shard_of_own_key(parts_.config.shards))) {
+    return {};
+  }
+  for (const NodeId node : plan.remaining) {
+    const Status told = ask(node, {Step::kForgetOwnKey}).status();
+    // For nodes of earlier releases, the report of the loss asks for a restart.
+    if (!told.is(Code::kUnsupported)) DRUMLIN_TRY(told);
+  }
+  return {};
+}
+
 Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
   const raft::Membership members{{restart.host}, {}, restart.learners, restart.disks};
   shard::Restart order{restart.term, restart.index, members.encode()};
@@ -311,6 +331,7 @@ Status ShardRecovery::carry_out(const Plan& plan) {
     if (node != parts_.config.id && parts_.registry.get().names_disks)
       DRUMLIN_TRY(parts_.registry.exchange(node));
   }
+  DRUMLIN_TRY(forget_lost_key(plan, *remains));
   if (plan.restarts_catalogue()) DRUMLIN_TRY(restart(restarts.front(), *remains));
   return first_failure(results_of(parts_.runtime, "restart shard", restarts.size() - first,
                                   kRecoveryStepsAtOnce, [this, restarts, remains, first](size_t i) {

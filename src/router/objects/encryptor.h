@@ -70,7 +70,7 @@ class Encryptor {
   // Replaces the encrypted body in `out` by the requested range of its plain text.
   Status decrypt(const store::GetObject& request, Instant deadline, store::GotObject& out);
 
-  // The other site may have made another own key.
+  // The other site may have made another own key, or the cluster has lost this one.
   void forget_own_key();
 
  private:
