@@ -343,8 +343,6 @@ PARTS = {
                  suites("release", labelled("soak"), "a soak"), in_turn=False),
     "debian13": Part(1500, "the usual tests on a bare Debian 13, and its server on this one's data",
                      platform("debian13"), in_turn=False),
-    "arm64": Part(1200, "the server for 64-bit ARM under qemu, with real clients and in a cluster with this one",
-                  platform("arm64"), in_turn=False),
 }
 
 

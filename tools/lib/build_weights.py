@@ -1,6 +1,8 @@
 """How long each pending step of a build will take, relative to the others. tools/run estimates the time left from that.
 
-    python3 tools/lib/build_weights.py BUILD_DIRECTORY TARGET     prints "weight NUMBER OBJECT" for each object to compile
+    python3 tools/lib/build_weights.py BUILD_DIRECTORY TARGET
+
+Prints "weight NUMBER OBJECT" for each object that has not been compiled yet.
 """
 
 from __future__ import annotations
