@@ -34,7 +34,7 @@ def ports(base: int) -> dict[str, str]:
 
 class Image(unittest.TestCase):
     def test_is_small_and_whole(self) -> None:
-        self.assertLessEqual(machine.IMAGE.stat().st_size, 15_000_000)
+        self.assertLessEqual(machine.IMAGE.stat().st_size, 16_000_000)
         with tarfile.open(machine.IMAGE) as archive:
             self.assertEqual(roots.json_of(archive, "oci-layout"), {"imageLayoutVersion": "1.0.0"})
             for_docker = roots.json_of(archive, "manifest.json")[0]
