@@ -165,8 +165,8 @@ ShortCuts& Router::cuts() {
   return parts_->cuts;
 }
 
-void Router::forget_own_key() {
-  parts_->encryptor.forget_own_key();
+std::string Router::own_key_in_memory() const {
+  return parts_->encryptor.own_key_in_memory();
 }
 
 SiteGate& Router::site() {

@@ -58,8 +58,8 @@ class Router : public store::Store {
   Status require_level(uint32_t level) const;
   // `remotes` must outlive the router's fibers.
   void attach(RemoteService& remotes);
-  // The cluster has lost its own key for encryption, and may make another.
-  void forget_own_key();
+  // The cluster's own key for encryption, if this node has read it: a recovery can put it back.
+  std::string own_key_in_memory() const;
   // As replica::Services::on_news.
   void on_news(uint32_t shard);
 

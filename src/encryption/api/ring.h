@@ -34,6 +34,7 @@ class Ring {
 
   // The name of the key for new objects. REQUIRES: !empty().
   const std::string& newest() const { return keys_.front().name; }
+  const std::string& newest_bytes() const { return keys_.front().bytes; }
   // Returns the key that wraps the data keys of such objects. Each key name that clients use yields
   // a different key. kNotFound: the ring has no key `wrapper`.
   Result<std::string> wrapping_key(std::string_view wrapper, Kind kind,

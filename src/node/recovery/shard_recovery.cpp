@@ -119,9 +119,8 @@ Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
           group->life().restart(order, after(parts_.runtime.clock(), kRecoveryStepTimeout / 2)));
       return std::string();
     }
-    case Step::kForgetOwnKey:
-      parts_.router.forget_own_key();
-      return std::string();
+    case Step::kOwnKey:
+      return parts_.router.own_key_in_memory();
     default:
       return Status(Code::kUnsupported, "unknown step of a recovery");
   }
@@ -240,6 +239,13 @@ Result<std::string> ShardRecovery::find_own_key(const Plan& plan) {
     DRUMLIN_ASSIGN(shard::Catalogue found, shard::decode_catalogue(bytes));
     if (!found.own_key.empty()) return std::move(found.own_key);
   }
+  // A node can use the key before its copy of the catalogue has it. The key's shard is down, so no
+  // further node learns it: if none has it now, no write that is in progress uses it either.
+  for (const NodeId node : plan.remaining) {
+    Result<std::string> key = ask(node, {Step::kOwnKey});
+    // For nodes of earlier releases, the report of the loss asks for a restart.
+    if (key.ok() ? !key->empty() : !key.is(Code::kUnsupported)) return key;
+  }
   return std::string();
 }
 
@@ -273,22 +279,6 @@ Result<std::string> ShardRecovery::cost_of(const Plan& plan, bool restarts) {
 Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) {
   DRUMLIN_ASSIGN(const Remains remains, gather(plan));
   return unreadable_bodies(plan.remaining, remains);
-}
-
-// A node can have the key in memory, but not yet in its copy of the catalogue. It would go on
-// encrypting with it while the others make a new one. The key's shard is down, so no node can read
-// it again before the restart.
-Status ShardRecovery::forget_lost_key(const Plan& plan, const Remains& remains) {
-  if (!remains.own_key.empty() ||
-      !plan.restarts_shard(shard::shard_of_own_key(parts_.config.shards))) {
-    return {};
-  }
-  for (const NodeId node : plan.remaining) {
-    const Status told = ask(node, {Step::kForgetOwnKey}).status();
-    // For nodes of earlier releases, the report of the loss asks for a restart.
-    if (!told.is(Code::kUnsupported)) DRUMLIN_TRY(told);
-  }
-  return {};
 }
 
 Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
@@ -331,7 +321,6 @@ Status ShardRecovery::carry_out(const Plan& plan) {
     if (node != parts_.config.id && parts_.registry.get().names_disks)
       DRUMLIN_TRY(parts_.registry.exchange(node));
   }
-  DRUMLIN_TRY(forget_lost_key(plan, *remains));
   if (plan.restarts_catalogue()) DRUMLIN_TRY(restart(restarts.front(), *remains));
   return first_failure(results_of(parts_.runtime, "restart shard", restarts.size() - first,
                                   kRecoveryStepsAtOnce, [this, restarts, remains, first](size_t i) {

@@ -6,7 +6,6 @@
 //   3. carry_out()  each host applies its whole log;
 //                   if shard 0 is lost, the newest catalogue is reconciled with the partitions;
 //                   the registry gets the new targets;
-//                   if the cluster's own key is lost, all nodes forget it;
 //                   each host restarts its shards (shard/recovery/restart.h), shard 0 first
 //
 // Each restart is one durable write, and nothing else records the progress. So the command can be
@@ -32,7 +31,7 @@ struct RecoveryStep {
                                    .patient = false,
                                    .versioned = false};
   using Answer = std::string;
-  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kForgetOwnKey };
+  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kOwnKey };
   uint8_t task = 0;  // a later release may have further ones
   uint32_t shard = 0;
   std::string order = {};  // of kRestart
@@ -117,7 +116,6 @@ class ShardRecovery {
   Result<Remains> gather(const Plan& plan);
   Status find_catalogue(const Plan& plan, Remains& remains);
   Result<std::string> find_own_key(const Plan& plan);
-  Status forget_lost_key(const Plan& plan, const Remains& remains);
   Status restart(const placement::ShardRestart& restart, const Remains& remains);
   Result<std::string> give_up_copy(uint32_t number, const placement::ShardViews& views,
                                    bool dry_run);

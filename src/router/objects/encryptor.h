@@ -70,8 +70,10 @@ class Encryptor {
   // Replaces the encrypted body in `out` by the requested range of its plain text.
   Status decrypt(const store::GetObject& request, Instant deadline, store::GotObject& out);
 
-  // The other site may have made another own key, or the cluster has lost this one.
+  // The other site may have made another own key.
   void forget_own_key();
+  // Empty: this node has not needed the cluster's own key since it started.
+  std::string own_key_in_memory() const { return own_.empty() ? "" : own_.newest_bytes(); }
 
  private:
   // The encryption of objects whose request specifies none.
