@@ -1,4 +1,4 @@
-// Where Linux distributions keep the certificates of public issuers. Both functions block.
+// Where Linux distributions keep the certificates of public issuers. All functions block.
 #pragma once
 
 #include <string>
@@ -7,11 +7,13 @@
 
 namespace drumlin::host {
 
-// The path of this system's file; empty: it has none.
-std::string system_certificates();
+// The path of this system's file; empty: it has none. Tests name another `root`.
+std::string system_certificates(const std::string& root = "");
 
-// As read_file(). The settings have Debian's path of that file as their default, so on another
-// distribution it stands for system_certificates().
+// The file that a setting means. The settings have Debian's path of the certificates as their
+// default, so on another distribution that stands for system_certificates().
+std::string configured_file(const std::string& path, const std::string& root = "");
+
 Result<std::string> read_configured_file(const std::string& path);
 
 }  // namespace drumlin::host

@@ -8,6 +8,7 @@
 
 #include <thread>
 
+#include "host/certificates.h"
 #include "host/files/mounts.h"
 #include "host/host.h"
 #include "tests/host/fixture.h"
@@ -28,6 +29,23 @@ TEST(Operator, APrivateFileIsWrittenWholeAndForItsOwner) {
   ASSERT_TRUE(write_private_file(path, "third", Existing::kReplace).ok());
   EXPECT_EQ(*read_file(path), "third");
   EXPECT_EQ(*list_directory(directory.path() + "/new/deep"), std::vector<std::string>{"keys"});
+}
+
+TEST(Operator, TheDefaultFileOfCertificatesStandsForThatOfAnotherDistribution) {
+  const std::string debian = "/etc/ssl/certs/ca-certificates.crt";
+  // Those of Fedora, openSUSE and Alpine.
+  for (const std::string file :
+       {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    const test::TempDir directory;
+    const std::string root = directory.path();
+    EXPECT_EQ(system_certificates(root), "");
+    ASSERT_TRUE(write_private_file(root + file, "theirs", Existing::kKeep).ok());
+    EXPECT_EQ(configured_file(debian, root), file);
+    // Trusting all public issuers in place of the one that was named would grant access.
+    EXPECT_EQ(configured_file("/etc/drumlin/ca.pem", root), "/etc/drumlin/ca.pem");
+    ASSERT_TRUE(write_private_file(root + debian, "Debian's", Existing::kKeep).ok());
+    EXPECT_EQ(configured_file(debian, root), debian);
+  }
 }
 
 TEST(Operator, AMissingMountIsDetected) {
