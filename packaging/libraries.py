@@ -10,9 +10,9 @@ import release
 
 LIST = "libraries.cdx.json"
 # Licences that ask for no notice in a compiled program: of the compiler's libraries, Valgrind's headers and Boost.
-NO_NOTICE = re.compile(r"gcc-\d+|valgrind|boost.*")
+NO_NOTICE = re.compile(r"gcc-\d+(-cross)?|valgrind|boost.*")
 # The program has no code of these but what their headers define as the interface to the system.
-ONLY_INTERFACES = {"glibc", "linux"}
+ONLY_INTERFACES = {"glibc", "linux", "cross-toolchain-base"}
 
 
 @dataclasses.dataclass(frozen=True)

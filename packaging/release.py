@@ -56,8 +56,24 @@ def version() -> str:
 
 
 def architecture() -> str:
-    """As Debian, Go and OCI call it: amd64, arm64."""
-    return output("dpkg", "--print-architecture")
+    """Of the programs, as Debian, Go and OCI call it: amd64, arm64. Debian's tools obey the same variable."""
+    return os.environ.get("DEB_HOST_ARCH") or output("dpkg", "--print-architecture")
+
+
+def cross_processor() -> str | None:
+    """The programs' processor as `uname -m` calls it, if that is not this machine's."""
+    if architecture() == output("dpkg", "--print-architecture"):
+        return None
+    if architecture() != "arm64" or shutil.which("aarch64-linux-gnu-g++") is None:
+        raise ReleaseError(f"this machine cannot compile for DEB_HOST_ARCH={architecture()}; unset that variable, or "
+                           "run tools/platform arm64, which installs what is needed")
+    return "aarch64"
+
+
+def tool(name: str) -> str:
+    """A compiler or another program of binutils, for architecture()."""
+    processor = cross_processor()
+    return name if processor is None else f"{processor}-linux-gnu-{name}"
 
 
 def in_git() -> bool:
@@ -88,13 +104,20 @@ def moment() -> str:
 def build(simulator: bool = False) -> None:
     """The portable daemon, in BUILD. Always compiled in the same batches: the bytes depend on them."""
     epoch()  # an error before the long part
-    run(ROOT / "tools" / "deps")
+    target = []
+    if processor := cross_processor():
+        target = ["-DCMAKE_SYSTEM_NAME=Linux", f"-DCMAKE_SYSTEM_PROCESSOR={processor}",
+                  f"-DCMAKE_C_COMPILER={tool('gcc')}", f"-DCMAKE_CXX_COMPILER={tool('g++')}",
+                  f"-DCMAKE_CROSSCOMPILING_EMULATOR=qemu-{processor}",
+                  f"-DCPACK_DEBIAN_PACKAGE_ARCHITECTURE={architecture()}"]
+    else:
+        run(ROOT / "tools" / "deps")
     say(f"build {version()} in {BUILD.relative_to(ROOT)}")
     programs = ["drumlin", "drumlin-sim"] if simulator else ["drumlin"]
     # No build id: it is a hash over the debug information too, which names folders and is stripped later.
     run("cmake", "--preset", "release", "-B", BUILD, "-DDRUMLIN_UNITY=ON", "-DDRUMLIN_PORTABLE=ON",
         "-DDRUMLIN_TESTS=OFF", "-DDRUMLIN_SIMULATOR=ON", "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--build-id=none",
-        "-DCMAKE_SKIP_INSTALL_ALL_DEPENDENCY=ON", "--log-level=WARNING")
+        "-DCMAKE_SKIP_INSTALL_ALL_DEPENDENCY=ON", "--log-level=WARNING", *target)
     run("cmake", "--build", BUILD, "--target", *programs)
     for program in programs:
         check_portable(BUILD / "bin" / program)

@@ -42,6 +42,12 @@ class Symbols {
   uint32_t count_ = 0;
 };
 
+#if defined(__x86_64__)
+constexpr bool kHasJump = true;
+#else
+constexpr bool kHasJump = false;
+#endif
+
 // jmp *0(%rip), and the address that it reads
 constexpr std::array<unsigned char, 6> kJump = {0xff, 0x25, 0, 0, 0, 0};
 constexpr size_t kJumpBytes = kJump.size() + sizeof(void*);
@@ -75,6 +81,7 @@ Status redirect(void* from, const void* to) {
 }  // namespace
 
 Status plant(const std::string& library) {
+  if (!kHasJump) return {Code::kUnsupported, "bugs can be planted only on an x86 processor"};
   void* const changed = dlopen(library.c_str(), RTLD_NOW | RTLD_LOCAL);
   if (changed == nullptr) return {Code::kInvalidArgument, dlerror()};
   void* const program = dlopen(nullptr, RTLD_NOW);

@@ -95,6 +95,10 @@ class Release(unittest.TestCase):
             self.commit({"CHANGELOG.md": changelog})
             self.assert_refused(["1.2.3"], "no notes for 1.2.3", '"## 1.2.3"')
 
+    def test_refuses_an_old_version_for_new_changes(self) -> None:
+        self.commit({"CHANGELOG.md": CHANGELOG.replace("1.2.30", "Unreleased")})
+        self.assert_refused(["1.2.3"], "changes after 1.2.3", "raise the version")
+
     def test_refuses_a_changed_file(self) -> None:
         (self.repository / "CHANGELOG.md").write_text(CHANGELOG + "More.\n", encoding="utf-8")
         self.assert_refused(["1.2.3"], "commit, stash or remove", "M CHANGELOG.md")
@@ -117,7 +121,8 @@ class Release(unittest.TestCase):
             self.assert_refused(words, "usage: tools/release VERSION", code=2)
 
     def test_accepts_the_version_and_changelog_of_this_project(self) -> None:
-        self.commit({name: (ROOT / name).read_text(encoding="utf-8") for name in ("CMakeLists.txt", "CHANGELOG.md")})
+        self.commit({name: (ROOT / name).read_text(encoding="utf-8").replace("## Unreleased", "## Later")
+                     for name in ("CMakeLists.txt", "CHANGELOG.md")})
         done = self.run_tool(release.version())
         self.assertEqual(done.returncode, 0, done.stderr)
 
