@@ -40,9 +40,11 @@ drumlin_room(
 drumlin_room(
   NAME sim/run FOLDERS check cluster faults oracle run sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
-       http auth membership node node/config rpc transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
+       http auth membership node node/config rpc tls transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)
+drumlin_version_text(drumlin_sim_version sim/run)
+target_link_libraries(drumlin_sim_run PUBLIC drumlin_sim_version_text)
 
 # The page of `explain`, with its parts as literals.
 foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js diagram.js schedule.js main.js)

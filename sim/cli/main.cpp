@@ -26,6 +26,7 @@
 #include "sim/cli/swarm.h"
 #include "sim/cli/vary.h"
 #include "sim/rocksdb/rocksdb.h"
+#include "sim/run/version.h"
 
 namespace {
 
@@ -491,6 +492,7 @@ int main(int argc, char** argv) {
       "Exit codes: 0 held, 2 usage, 10 safety violated, 11 liveness violated, 12 crash, 13 not\n"
       "deterministic, 14 inconclusive, 15 out of memory or time.");
   app.require_subcommand(1);
+  app.set_version_flag("--version", std::string("drumlin-sim ") + kVersion);
   std::string mutant;
   app.add_option("--mutant", mutant, "run with this planted bug (see tools/mutants)")
       ->type_name("LIBRARY");

@@ -30,6 +30,7 @@
 #include "sim/plan/draw_drill.h"
 #include "sim/rocksdb/rocksdb.h"
 #include "sim/run/schedules.h"
+#include "sim/run/version.h"
 #include "sim/workload/admin/iam_workload.h"
 #include "sim/workload/admin/views_workload.h"
 #include "sim/workload/append/append_workload.h"
@@ -49,6 +50,7 @@
 #include "sim/workload/tenants/tenant_workload.h"
 #include "sim/workload/user_policy.h"
 #include "sim/workload/versioning.h"
+#include "tls/version.h"
 
 namespace drumlin::sim {
 namespace {
@@ -632,7 +634,9 @@ std::string Report::to_json(double wall_s, const std::string& replay) const {
   out["simulated_s"] = simulated_s;
   out["wall_s"] = wall_s;
   out["replay"] = replay;
+  out["version"] = kVersion;
   out["rocksdb"] = rocksdb_version();
+  out["openssl"] = tls::openssl_version();
   out["compiler"] = __VERSION__;
   return json::serialize(out);
 }

@@ -9,19 +9,22 @@ drumlin_room(
   LIBS fmt::fmt Boost::json)
 
 set(DRUMLIN_COMMIT "$ENV{DRUMLIN_COMMIT}" CACHE STRING "the commit that `drumlin --version` names; empty: ask git")
-set(version_source ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)
-# Runs at each build, but writes the file only when it changes.
-add_custom_target(drumlin_version
-  COMMAND ${CMAKE_COMMAND} -D VERSION=${PROJECT_VERSION} -D TREE=${PROJECT_SOURCE_DIR} -D COMMIT=${DRUMLIN_COMMIT}
-          -D OUT=${version_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/version.cmake
-  BYPRODUCTS ${version_source}
-  COMMENT "Determining the commit"
-  VERBATIM)
 
-# A library, because tests also link code that prints the version.
-add_library(drumlin_version_text STATIC ${version_source})
-add_dependencies(drumlin_version_text drumlin_version)
-target_link_libraries(drumlin_version_text PRIVATE drumlin_flags)
+# Defines kVersion of <room>/version.h, in a library <name>_text, because tests also link code that prints the version.
+function(drumlin_version_text name room)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)
+  # Runs at each build, but writes the file only when it changes.
+  add_custom_target(${name}
+    COMMAND ${CMAKE_COMMAND} -D VERSION=${PROJECT_VERSION} -D TREE=${PROJECT_SOURCE_DIR} -D COMMIT=${DRUMLIN_COMMIT}
+            -D ROOM=${room} -D OUT=${source} -P ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/version.cmake
+    BYPRODUCTS ${source}
+    COMMENT "Determining the commit"
+    VERBATIM)
+  add_library(${name}_text STATIC ${source})
+  add_dependencies(${name}_text ${name})
+  target_link_libraries(${name}_text PRIVATE drumlin_flags)
+endfunction()
+drumlin_version_text(drumlin_version server)
 target_link_libraries(drumlin_server PUBLIC drumlin_version_text)
 
 # One batch, so that CLI11 is compiled once.

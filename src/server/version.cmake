@@ -1,6 +1,6 @@
-# Writes the source of server/version.h, if it would change. Run at each build:
+# Writes the source of ROOM/version.h, if it would change. Run at each build:
 #
-#   cmake -D VERSION=0.1.0 -D TREE=DIR -D OUT=FILE [-D COMMIT=TEXT] -P version.cmake
+#   cmake -D VERSION=0.1.0 -D TREE=DIR -D OUT=FILE [-D COMMIT=TEXT] [-D ROOM=server] -P version.cmake
 #
 # The commit is that of the environment variable DRUMLIN_COMMIT, else COMMIT, else what git says of TREE. A tree that
 # is no checkout of its own, as one from a source archive, has none.
@@ -36,7 +36,11 @@ set(text "${VERSION}")
 if(commit)
   string(APPEND text " (commit ${commit})")
 endif()
-set(source "#include \"server/version.h\"\nconst char* const drumlin::server::kVersion = \"${text}\";\n")
+if(NOT ROOM)
+  set(ROOM server)
+endif()
+string(REGEX REPLACE "/.*" "" namespace ${ROOM})
+set(source "#include \"${ROOM}/version.h\"\nconst char* const drumlin::${namespace}::kVersion = \"${text}\";\n")
 set(before "")
 if(EXISTS ${OUT})
   file(READ ${OUT} before)

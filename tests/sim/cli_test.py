@@ -84,7 +84,7 @@ class Runs(unittest.TestCase):
         self.assertEqual(process.returncode, 0, process)
         line = report(process)
         for field in ("seed", "outcome", "class", "trace_hash", "events", "ops", "faults", "simulated_s",
-                      "wall_s", "replay"):
+                      "wall_s", "replay", "version", "rocksdb", "openssl", "compiler"):
             self.assertIn(field, line)
         self.assertEqual((line["seed"], line["outcome"], line["class"]), (1, "pass", ""))
         self.assertTrue(0 < line["ops_succeeded"] <= line["ops_answered"] <= line["ops"] <= 30, line)
