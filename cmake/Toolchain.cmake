@@ -5,6 +5,30 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # a static library does not wait for those that it uses
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
+if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
+   OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14))
+  message(FATAL_ERROR "Drumlin needs GCC 12 or clang 14, or a later one, but ${CMAKE_CXX_COMPILER} has version "
+    "${CMAKE_CXX_COMPILER_VERSION}. Name another compiler in the variable CXX, and remove ${CMAKE_BINARY_DIR}.")
+endif()
+
+# A compiler takes up to 2 GiB, so with many cores the memory decides how many run, also that of a container.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+if(EXISTS /sys/fs/cgroup/memory.max)
+  file(STRINGS /sys/fs/cgroup/memory.max limit REGEX "^[0-9]+$")
+  if(limit)
+    math(EXPR limit "${limit} >> 20")
+    if(limit LESS memory_mib)
+      set(memory_mib ${limit})
+    endif()
+  endif()
+endif()
+math(EXPR compilers "${memory_mib} / 1800")
+if(compilers LESS 1)
+  set(compilers 1)
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
+set(CMAKE_JOB_POOL_COMPILE compilers)
+
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
 endif()
@@ -20,19 +44,28 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
 
+# GCC is about 6 % faster with the allocator that the server needs anyway. The objects stay the same.
+find_library(DRUMLIN_COMPILER_ALLOCATOR libjemalloc.so.2)
+if(DRUMLIN_COMPILER_ALLOCATOR AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT CMAKE_CROSSCOMPILING)
+  set(launcher LD_PRELOAD=${DRUMLIN_COMPILER_ALLOCATOR} MALLOC_CONF=thp:always,dirty_decay_ms:-1)
+endif()
+
 # Compiled files name their sources relative to the tree, and the cache is told so: a clone in another folder and
 # another preset with the same flags then share its entries.
 # The second path is the first as ccache writes it: objects are the same with and without it.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=../../=)
 find_program(DRUMLIN_CCACHE ccache)
 if(DRUMLIN_CCACHE)
-  set(DRUMLIN_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+  list(APPEND launcher CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${DRUMLIN_CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${DRUMLIN_LAUNCHER})
-  set(CMAKE_C_COMPILER_LAUNCHER ${DRUMLIN_LAUNCHER})
+endif()
+if(launcher)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${launcher})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${launcher})
+  unset(launcher)
 endif()
 find_program(DRUMLIN_MOLD mold)
-if(DRUMLIN_MOLD)
+if(DRUMLIN_MOLD AND NOT CMAKE_CROSSCOMPILING)  # a cross compiler looks for it under another name
   add_link_options(-fuse-ld=mold)
 endif()
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import dataclasses
+import importlib.util
 import json
 import os
 import pathlib
@@ -22,6 +23,7 @@ from collections.abc import Callable, Sequence
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
 import build_times
+import clang_check
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build"
@@ -149,6 +151,10 @@ def run_tests(run: Run, preset: str, wanted: Callable[[Test], bool], what: str) 
     tests = [test for test in known_tests(preset) if wanted(test)]
     if not tests:
         raise Failure(f"no test is {what}; tools/test --list names all")
+    if importlib.util.find_spec("ensurepip") is None and not (BUILD / "venv").exists():
+        for test in (test for test in tests if "venv" in test.labels):
+            note_skip(run, test.name, "Python lacks its module ensurepip; tools/deps installs python3-venv")
+        tests = [test for test in tests if "venv" not in test.labels]
     targets = known_targets(preset)
     needed = {test.name for test in tests} & targets
     for label, binaries in BINARIES.items():
@@ -298,32 +304,37 @@ def in_work(rooms: set[str]) -> Callable[[Test], bool]:
 class Part:
     """What --all adds to the usual tests."""
 
-    seconds: int  # after the usual tests, on two cores without a compiler cache
+    seconds: int  # after the usual tests, on two cores of an EPYC without a compiler cache
     what: str
     run: Callable[[Run], None]
     in_turn: bool = True  # False: too long for continuous integration
+    needs_clang: bool = False
 
 
 # In the order in which continuous integration takes them in turn: long and short ones mixed. With a prime number of
 # them, each comes first even if commits arrive in groups.
 PARTS = {
-    "asan-disk": Part(200, "what writes to disk, with AddressSanitizer and UBSan", with_asan("asan-disk")),
+    "asan-disk": Part(200, "what writes to disk, with AddressSanitizer and UBSan",
+                      with_asan("asan-disk"), needs_clang=True),
     "clients": Part(600, "the other suites with real clients", suites("release", other_clients, "of clients")),
     "campaigns": Part(80, "property campaigns", suites("release", labelled("fuzz"), "a campaign")),
     "swarm": Part(200, "400 simulated seeds, which must reach every rare branch",
                   suites("release", labelled("swarm"), "a swarm")),
-    "asan-raft": Part(620, "consensus and shards, with AddressSanitizer and UBSan", with_asan("asan-raft")),
+    "asan-raft": Part(620, "consensus and shards, with AddressSanitizer and UBSan",
+                      with_asan("asan-raft"), needs_clang=True),
     "tsan": Part(80, "the suites with real threads under ThreadSanitizer",
                  suites("tsan", labelled("host"), "of threads")),
     "builds": Part(800, "the same seeds as clang and a debug build make them, and under valgrind",
-                   steps("reproduce", "tools/reproduce", "--builds", "release,clang", "--seeds", "1..3")),
+                   steps("reproduce", "tools/reproduce", "--builds", "release,clang", "--seeds", "1..3"),
+                   needs_clang=True),
     "scenarios": Part(750, "60 seeds of each scenario; 100 nodes",
                       suites("release", labelled("scenarios"), "of scenarios")),
     "asan-front": Part(1100, "what clients talk to, and all other rooms, with AddressSanitizer and UBSan",
-                       with_asan("asan-front")),
+                       with_asan("asan-front"), needs_clang=True),
     "fuzz": Part(780, "each decoder of foreign bytes under libFuzzer, 5 s",
-                 steps("fuzz", "tools/fuzz", "--seconds", "5")),
-    "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan", with_asan("asan-sim")),
+                 steps("fuzz", "tools/fuzz", "--seconds", "5"), needs_clang=True),
+    "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan",
+                      with_asan("asan-sim"), needs_clang=True),
     "packages": Part(600, "the Debian package, the archive and the image, each on a root file system of its own",
                      suites("release", labelled("package"), "of packages")),
     "kubernetes-upgrade": Part(240, "the latest release's chart upgraded; a rollout with a pod down; new drives",
@@ -338,11 +349,14 @@ PARTS = {
                        suites("release", labelled("kubernetes"), "of Kubernetes")),
     "tsan-node": Part(480, "a node with four reactors under ThreadSanitizer",
                       suites("tsan", labelled("reactors"), "of reactors")),
-    "lint": Part(450, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint")),
+    "lint": Part(450, "clang-tidy over all that is newer than its first commit", steps("lint", "tools/lint"),
+                 needs_clang=True),
     "soak": Part(3800, "an hour of checked load on real nodes, under partitions and kills",
                  suites("release", labelled("soak"), "a soak"), in_turn=False),
-    "debian13": Part(1500, "the usual tests on a bare Debian 13, and its server on this one's data",
+    "debian13": Part(800, "the usual tests on a bare Debian 13, and its server on this one's data",
                      platform("debian13"), in_turn=False),
+    "arm64": Part(900, "the packages for arm64, under qemu: real clients, and a cluster with two nodes of this build",
+                  platform("arm64"), in_turn=False),
 }
 
 
@@ -353,6 +367,9 @@ def parts_in_turn() -> list[str]:
 def run_part(run: Run, name: str) -> None:
     """A part that cannot even be built has failed; the others are run all the same."""
     say(f"part {name}: {PARTS[name].what}")
+    if why := PARTS[name].needs_clang and clang_check.why_unusable():
+        note_skip(run, name, why)
+        return
     began = time.monotonic()
     try:
         PARTS[name].run(run)
@@ -367,8 +384,10 @@ def commits() -> int:
     return int(done.stdout) if done.returncode == 0 else 0
 
 
-USUAL_SECONDS = 600  # packages, build and usual tests, on the machine of Part.seconds
-USUAL_TEST_SECONDS = 220  # of those, the tests
+# Packages, build and usual tests, on the machine of Part.seconds: half of what a 2.0 GHz Xeon takes. On that, only
+# short parts fit, so the nightly workflow runs them all.
+USUAL_SECONDS = 1150
+USUAL_TEST_SECONDS = 400  # of those, the tests
 OVERRUN = 1.25  # of a part's seconds, which grow with each new test
 
 
@@ -423,7 +442,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         what.add_argument(f"--{flag}", action="store_true")
     what.add_argument("--part", action="append", default=[], choices=list(PARTS))
     what.add_argument("--turn", type=int, metavar="SECONDS")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("regex", nargs="?")
     options = parser.parse_args(arguments)
     if options.jobs < 1:
@@ -444,6 +463,8 @@ def choose(run: Run, options: argparse.Namespace) -> None:
     for flag, of_preset, label in (("asan", "asan", "core"), ("clang", "clang", "core"), ("tsan", "tsan", "host")):
         if getattr(options, flag):
             preset, wanted, what = of_preset, labelled(label), f"labelled {label}"
+    if why := preset in ("asan", "clang") and clang_check.why_unusable():
+        raise Failure(why)
     if options.fast:
         wanted, what = labelled("core", "check"), "of those"
     if options.changed:

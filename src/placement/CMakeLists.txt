@@ -1,1 +1,1 @@
-drumlin_room(NAME placement DEPS base coding LIBS fmt::fmt)
+drumlin_room(NAME placement COLD DEPS base coding LIBS fmt::fmt)

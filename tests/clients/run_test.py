@@ -255,6 +255,11 @@ echo "[100/200] Building CXX object c.cpp.o"; echo "ninja: build stopped: subcom
         self.assertLess(len(said), 6)
         self.assertIn("a hundred flags", self.log())
 
+    def test_packages_that_cannot_be_installed_are_named(self) -> None:
+        self.script("tools/deps", '[[ $2 != --check ]] && echo "tools/deps: only root can install packages: a b" >&2')
+        self.script("bin/sudo", "exit 1")
+        self.assertIn("only root can install packages: a b", self.run_it().stderr)
+
     def test_packages(self) -> None:
         self.script("tools/deps", """[[ $1 == --check ]] && { echo "missing: a b"; exit 1; }
 echo "0 upgraded, 2 newly installed, 0 to remove and 0 not upgraded."

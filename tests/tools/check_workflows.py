@@ -13,8 +13,7 @@ SKIPPED = 77  # tests/tools/CMakeLists.txt tells ctest
 def main() -> int:
     actionlint = shutil.which("actionlint", path=PREFIX / "bin") or shutil.which("actionlint")
     if actionlint is None:
-        print("SKIPPED: actionlint is not installed, so the workflows are not checked. Put it on the PATH, or run:\n"
-              f"  micromamba create --yes --prefix {PREFIX} --channel conda-forge actionlint", file=sys.stderr)
+        print("actionlint is not on the PATH; tools/venv installs it if micromamba is there", file=sys.stderr)
         return SKIPPED
     workflows = [*sorted(ROOT.glob(".github/workflows/*.yml")), ROOT / "packaging" / "campaigns" / "github.yml"]
     return subprocess.run([actionlint, *workflows], cwd=ROOT, check=False).returncode

@@ -47,6 +47,7 @@ class Deps(unittest.TestCase):
         self.assertIn("needs these programs: ninja\n", done.stderr)
         self.script("ninja")
         self.assertEqual(self.deps("--run").returncode, 0)
+        self.assertIn("needs these programs: git\n", self.deps().stderr)
 
     def test_other_systems_get_the_command_for_a_container(self) -> None:
         self.script("uname", "echo Darwin")

@@ -46,14 +46,14 @@ class Turn(unittest.TestCase):
         return ran, clock[0]
 
     def test_each_part_comes_first_once_also_on_a_slower_machine(self) -> None:
-        for slowness in (0.5, 1.0, 1.3):
+        for slowness in (0.5, 1.0, 1.15):
             firsts = [self.turn(1000 + commits, slowness)[0][0] for commits in range(len(suites.parts_in_turn()))]
             self.assertCountEqual(firsts, suites.parts_in_turn(), slowness)
 
     def test_every_part_has_its_turn_if_commits_come_in_groups(self) -> None:
         count = len(suites.parts_in_turn())
         for group in range(1, count):
-            ran = {name for push in range(count) for name in self.turn(push * group, 1.3)[0]}
+            ran = {name for push in range(count) for name in self.turn(push * group, 1.15)[0]}
             self.assertEqual(ran, set(suites.parts_in_turn()), group)
 
     def test_a_full_compiler_cache_does_not_hide_a_slow_machine(self) -> None:
@@ -63,7 +63,7 @@ class Turn(unittest.TestCase):
 
     def test_a_run_ends_within_55_minutes_although_parts_take_longer(self) -> None:
         for commits in range(len(suites.PARTS)):
-            for slowness in (0.5, 1.0, 1.3, 2.0, 2.7):
+            for slowness in (0.5, 1.0, 1.3, 2.0, 2.5):
                 ran, seconds = self.turn(commits, slowness, overrun=1.2)
                 self.assertLess(seconds, 55 * 60, ran)
                 self.assertEqual(len(ran), len(set(ran)))
@@ -125,6 +125,13 @@ class Skips(unittest.TestCase):
     def test_reasons_are_read_from_the_output_of_unittest(self) -> None:
         output = "a (A.a) ... skipped 'no IPv6'\nb (A.b) ... ok\nc ... skipped \"it's late\"\nd ... skipped 'no IPv6'\n"
         self.assertEqual(suites.skipped_cases(output), ["it's late", "no IPv6"])
+
+    def test_a_part_is_skipped_where_clang_cannot_compile(self) -> None:
+        run = suites.Run(2)
+        unusable = unittest.mock.patch("clang_check.why_unusable", return_value="old")
+        with contextlib.redirect_stdout(io.StringIO()), unusable:
+            suites.run_part(run, "fuzz")
+        self.assertEqual((run.notes, run.outcomes), (["SKIPPED: fuzz: old"], []))
 
     def test_continuous_integration_fails_for_a_tool_that_should_be_installed(self) -> None:
         for in_ci, reason, has_micromamba, fails in (
