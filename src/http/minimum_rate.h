@@ -47,7 +47,11 @@ class MinimumRate {
   Duration credit() const {
     if (bytes_per_s_ == 0) return stall_;
     constexpr uint64_t kMostSeconds = 1'000'000'000;  // of which a Duration can hold some
-    return stall_ + std::chrono::seconds(std::min(bytes_ / bytes_per_s_, kMostSeconds)) - waited_;
+    const std::chrono::seconds whole(std::min(bytes_ / bytes_per_s_, kMostSeconds));
+    // Without the fraction, a `stall` of less than a second would end a body at the full rate.
+    const std::chrono::duration<double> fraction(static_cast<double>(bytes_ % bytes_per_s_) /
+                                                 static_cast<double>(bytes_per_s_));
+    return stall_ + whole + std::chrono::duration_cast<Duration>(fraction) - waited_;
   }
   const Clock& clock_;
   const Duration stall_;

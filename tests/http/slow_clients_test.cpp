@@ -32,6 +32,18 @@ TEST_F(SlowClientsTest, ManyBytesAreNeverTooSlow) {
   EXPECT_EQ(rate.begin(), world.clock().now() + 30s);
 }
 
+TEST_F(SlowClientsTest, TheBytesOfLessThanASecondCountToo) {
+  MinimumRate rate(world.clock(), 500ms, 1000);
+  world.run([&] {
+    for (int i = 0; i < 9; ++i) {
+      (void)rate.begin();
+      (void)world.sleep_for(250ms);
+      rate.moved(250);
+      EXPECT_EQ(rate.begin(), world.clock().now() + 500ms);
+    }
+  });
+}
+
 TEST_F(SlowClientsTest, IdleConnectionsAreClosedSilently) {
   serve();
   EXPECT_EQ(talk({}, false), "");
