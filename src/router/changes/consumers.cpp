@@ -13,6 +13,7 @@ constexpr size_t kConsumedAtOnce = 16;  // partitions
 // Each delivery costs two log entries. A waiting consumer that has caught up pauses for this time,
 // so that under load one delivery has many changes.
 constexpr Duration kRest = 200ms;
+constexpr Duration kMinWait = 10ms;         // for the end of a lease, in case the clock stands
 constexpr Duration kForProgress = 1s;       // after which a partition is left for the next pull
 constexpr Duration kForSettingAside = 10s;  // the longest lease for that
 constexpr size_t kMaxSeenLeases = 100'000;
@@ -150,9 +151,8 @@ std::vector<Consumers::Share> Consumers::share_out(std::vector<Share> candidates
 
 // The partitions that have changes and are not leased. Begins at a random one, so that none
 // starves.
-Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecord& bucket,
-                                                        const store::PullChanges& request,
-                                                        Instant deadline) {
+Result<Consumers::Choice> Consumers::choose(const shard::BucketRecord& bucket,
+                                            const store::PullChanges& request, Instant deadline) {
   std::vector<uint32_t> partitions;
   const uint64_t first = turns_.below(bucket.partitions);
   for (uint32_t i = 0; i < bucket.partitions; ++i) {
@@ -168,6 +168,7 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
                  [&](size_t i) { return read(query, partitions[i], soon); });
   const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
+  Instant next_free = kNever;
   const auto group = shard::GroupSettings::parse(bucket.setting(request.consumer));
   Status failed;
   for (size_t i = 0; i < replies.size(); ++i) {
@@ -198,10 +199,14 @@ Result<std::vector<Consumers::Share>> Consumers::choose(const shard::BucketRecor
     }
     const bool is_free = progress.free_at <= now || outwaited ||
                          (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);
+    if (share.limit > 0 && !is_free) {
+      const Duration left = std::max<Duration>(progress.free_at - now, kMinWait);
+      next_free = std::min(next_free, after(runtime_.clock(), left));
+    }
     if (share.limit > 0 && is_free) out.push_back(std::move(share));
   }
   if (out.empty()) DRUMLIN_TRY(failed);
-  return share_out(std::move(out), request.limit);
+  return Choice{share_out(std::move(out), request.limit), next_free};
 }
 
 // kFailedPrecondition: another worker was faster, or the change was set aside. kAborted: the record
@@ -287,7 +292,8 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
       DRUMLIN_TRY(runtime_.sleep_until(std::min(wait_until, rest->second), &stopping_));
     }
     const uint64_t known = news_of(bucket);
-    DRUMLIN_ASSIGN(const auto shares, choose(bucket, request, deadline));
+    DRUMLIN_ASSIGN(const Choice choice, choose(bucket, request, deadline));
+    const std::vector<Share>& shares = choice.shares;
     auto taken = results_of(runtime_, "consumer lease", shares.size(), kConsumedAtOnce,
                             [&](size_t i) { return take(bucket, request, shares[i], deadline); });
     size_t changes = 0;
@@ -314,7 +320,10 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
     DRUMLIN_TRY(failed);
     // After a lost race for its shares a worker looks at the other partitions.
     while (shares.empty() && news_of(bucket) == known) {
-      if (heard_.wait(wait_until, &stopping_) != Wake::kNotified) return out;
+      // No shard announces the end of a lease or delay.
+      const Wake wake = heard_.wait(std::min(wait_until, choice.next_free), &stopping_);
+      if (wake == Wake::kTimeout && choice.next_free < wait_until) break;
+      if (wake != Wake::kNotified) return out;
     }
     // The changes behind one that was set aside are due even for a pull that does not wait.
     const Instant end = has(shard::LeaseFor::kSetAside) ? deadline : wait_until;

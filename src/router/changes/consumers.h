@@ -57,8 +57,12 @@ class Consumers {
   static std::vector<Share> share_out(std::vector<Share> candidates, size_t limit);
   bool lease_has_expired(const std::string& name,
                          const shard::ReadConsumersReply::Progress& leased);
-  Result<std::vector<Share>> choose(const shard::BucketRecord& bucket,
-                                    const store::PullChanges& request, Instant deadline);
+  struct Choice {
+    std::vector<Share> shares;
+    Instant next_free = kNever;  // when the first lease or delay ends that holds back changes
+  };
+  Result<Choice> choose(const shard::BucketRecord& bucket, const store::PullChanges& request,
+                        Instant deadline);
   Result<store::Delivery> take(const shard::BucketRecord& bucket, const store::PullChanges& request,
                                const Share& share, Instant deadline);
   Result<store::Delivery> set_aside(const shard::BucketRecord& bucket,
