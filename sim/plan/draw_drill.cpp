@@ -30,7 +30,7 @@ void lift_bucket_limit(Plan& plan) {
 }  // namespace
 
 Drill drill_of(const Plan& plan) {
-  if (plan.operator_steps > static_cast<uint32_t>(Drill::kSecrets)) return Drill::kNone;
+  if (plan.operator_steps > static_cast<uint32_t>(Drill::kTimers)) return Drill::kNone;
   const auto drill = static_cast<Drill>(plan.operator_steps);
   return plan.buckets_per_user == 0 && suits_drill(plan, drill) ? drill : Drill::kNone;
 }
@@ -44,7 +44,13 @@ void draw_drill(Rng rng, const Scenario& scenario, Plan& plan) {
   // The first two have more to do in a cluster that has changed.
   Drill drill = kDrills[rng.below(plan.changes_members() && rng.chance(1, 2) ? 2 : 4)];
   if (!always && !plan.changes_members() && rng.chance(1, 3)) drill = Drill::kAudit;
-  if (!always && !rng.chance(plan.changes_members() ? 4 : 3, 8)) return;
+  const bool drawn = always || rng.chance(plan.changes_members() ? 4 : 3, 8);
+  // Settings depend little on the cluster's past, so few plans need to try them.
+  if (always ? rng.chance(1, 4) : !drawn && rng.chance(1, 8)) {
+    drill = rng.chance(1, 2) ? Drill::kPorts : Drill::kTimers;
+  } else if (!drawn) {
+    return;
+  }
   if (scenario.buckets_per_user != 0 || !suits_drill(plan, drill)) return;
   plan.operator_steps = static_cast<uint32_t>(drill);
   plan.survivor = plan.damaged_bits = plan.dead_drives = 0;

@@ -15,6 +15,8 @@ enum class Drill : uint8_t {
   kServices,  // a key ring, a key server, an audit webhook and a declared set-up
   kCommands,  // dry runs, moves and balancing; joins and starts that must be refused
   kSecrets,   // the cluster's secret and root's key are changed
+  kPorts,     // a client goes to each limit of a port, and beyond it
+  kTimers,    // the delays and intervals that settings promise
 };
 
 // kNone if the plan is unsuitable for its drill, as it may be after shrinking or varying.

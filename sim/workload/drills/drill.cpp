@@ -21,6 +21,10 @@ void carry_out(Drill drill, DrillOperator& client) {
       return commands_drill(client);
     case Drill::kSecrets:
       return secrets_drill(client);
+    case Drill::kPorts:
+      return ports_drill(client);
+    case Drill::kTimers:
+      return timers_drill(client);
   }
 }
 

@@ -79,5 +79,7 @@ void services_drill(DrillOperator& client);
 void commands_drill(DrillOperator& client);
 void refusals_drill(DrillOperator& client);
 void secrets_drill(DrillOperator& client);
+void ports_drill(DrillOperator& client);
+void timers_drill(DrillOperator& client);
 
 }  // namespace drumlin::sim

@@ -10,7 +10,7 @@
 namespace drumlin::sim {
 
 std::shared_ptr<MockServices> MockServices::start(Runtime& runtime, uint16_t port, Rng rng) {
-  auto services = std::make_shared<MockServices>(rng);
+  auto services = std::make_shared<MockServices>(runtime.clock(), rng);
   const std::shared_ptr<Listener> listener = runtime.network().listen({"0.0.0.0", port}).value();
   runtime.spawn("mock services", [&runtime, services, listener] {
     for (auto accepted = listener->accept(); accepted.ok(); accepted = listener->accept()) {
@@ -42,7 +42,9 @@ MockServices::Reply MockServices::answer(const http::RequestHead& head, const st
     audit_lines += body;
     return {200};
   }
+  if (head.target == "/events") events.push_back(clock_.now());
   if (mode == Mode::kSealed) return {503};
+  if (head.target == "/events") return {200};
   if (mode == Mode::kDenies || head.headers.get("X-Vault-Token") != kToken) return {403};
   if (head.target == "/v1/auth/token/lookup-self")
     return {200, R"({"data":{"ttl":600,"creation_ttl":86400}})"};

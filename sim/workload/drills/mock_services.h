@@ -1,11 +1,12 @@
-// MockServices: a key server with the transit API of Vault, and the receiver of an audit webhook,
-// on one port of a simulated client.
+// MockServices: a key server with the transit API of Vault, and the receivers of an audit webhook
+// and of events, on one port of a simulated client.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/rng.h"
 #include "http/reader.h"
@@ -21,10 +22,11 @@ class MockServices {
 
   // Serves until the world ends.
   static std::shared_ptr<MockServices> start(Runtime& runtime, uint16_t port, Rng rng);
-  explicit MockServices(Rng rng) : rng_(rng) {}
+  MockServices(const Clock& clock, Rng rng) : clock_(clock), rng_(rng) {}
 
   Mode mode = Mode::kSound;
-  std::string audit_lines;  // all that were posted to /audit
+  std::string audit_lines;      // all that were posted to /audit
+  std::vector<Instant> events;  // when something was posted to /events; kSealed refuses it
 
  private:
   struct Reply {
@@ -35,6 +37,7 @@ class MockServices {
   Reply answer(const http::RequestHead& head, const std::string& body);
   std::string draw_key();
 
+  const Clock& clock_;
   Rng rng_;
   std::map<std::string, std::string> data_keys_;  // in base64, by key name and ciphertext
 };

@@ -323,7 +323,7 @@ LIMIT("limits.snapshot_bytes_per_s", uint64_t, snapshot_bytes_per_s,
     "Total rate of the snapshots that a node sends, and the missing chunks that it fetches: the "
     "budget for [moves](SCALING.md#watch-the-moves). 0: no limit.")
 LIMIT("limits.scrub_bytes_per_s", uint64_t, scrub_bytes_per_s, replica::Options().scrub_bytes_per_s,
-    "Rate at which the node reads its data to [find damage](DATA.md#damaged-data). 0: no limit.")
+    "Rate at which the node reads each drive to [find damage](DATA.md#damaged-data). 0: no limit.")
 LIMIT("limits.coding_bytes_per_s", uint64_t, coding_bytes_per_s, replica::Options().coding_bytes_per_s,
     "Total rate at which a node [codes](CAPACITY.md#erasure-coding) bodies, rebuilds and moves "
     "fragments, and moves files between its drives. 0: no limit.")
