@@ -122,12 +122,18 @@ class CapacityDrawer {
     plan_.coding_kib = rng_.chance(1, 3) ? log(128, 2048) : 0;
     int64_t scheme = plan_.nodes >= 4 && rng_.chance(1, 3) ? 8 : 4;  // its data cells
     uint32_t at = rng_.chance(2, 3) ? 0 : between(0, plan_.duration_ms / 2);
-    add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme, between(0, 1));
+    add_coding(at, scheme);
     for (uint32_t changes = rng_.chance(1, 2) ? 0 : between(1, 3); changes > 0; --changes) {
       at += between(1000, std::max(1000U, plan_.duration_ms / 2));
       scheme = other_scheme(scheme);
-      add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme, between(0, 1));
+      add_coding(at, scheme);
     }
+  }
+
+  // Each draw has a statement, because compilers evaluate arguments in different orders.
+  void add_coding(uint32_t at, int64_t scheme) {
+    const uint32_t at_once = between(0, 1);
+    add(at, FaultKind::kCoding, between(1, plan_.nodes), scheme, at_once);
   }
 
   int64_t other_scheme(int64_t data) {
@@ -215,8 +221,11 @@ class CapacityDrawer {
     }
     insert(plan_, fault);
     // More damage while the drive's files are being restored.
-    if (kind == FaultKind::kDriveDies && wants(scenario_, "rot_files") && rng_.chance(1, 2))
-      add(at + between(500, 2500), FaultKind::kRotFiles, victim_, between(0, 999'999), log(1, 20));
+    if (kind == FaultKind::kDriveDies && wants(scenario_, "rot_files") && rng_.chance(1, 2)) {
+      const uint32_t bits = log(1, 20);
+      const uint32_t place = between(0, 999'999);
+      add(at + between(500, 2500), FaultKind::kRotFiles, victim_, place, bits);
+    }
     if (plan_.has(FaultKind::kRotFiles)) plan_.scrub_kib = Plan().scrub_kib;
   }
 

@@ -138,6 +138,10 @@ class FaultDrawer {
   void put(uint32_t at, FaultKind kind, uint32_t a = 0, int64_t b = 0, int64_t c = 0) {
     plan_.faults.push_back({std::min(at, plan_.duration_ms), kind, a, b, c});
   }
+  // For a `b` that is drawn too: compilers evaluate the arguments of one call in different orders.
+  void put_on_any_node(uint32_t at, FaultKind kind, int64_t b, int64_t c = 0) {
+    put(at, kind, node(), b, c);
+  }
 
   // A node whose clock is more than 15 minutes off serves no client, so most errors are smaller,
   // and large ones end soon.
@@ -237,17 +241,17 @@ class FaultDrawer {
         break;
       }
       case FaultKind::kReadError:
-        put(at, kind, node(), log(1, 8));
+        put_on_any_node(at, kind, log(1, 8));
         break;
       case FaultKind::kWriteError:
       case FaultKind::kSyncError:
-        put(at, kind, node(), log(1, 60));
+        put_on_any_node(at, kind, log(1, 60));
         break;
       case FaultKind::kFull:
         add_full(at, away);
         break;
       case FaultKind::kSlowDisk:
-        put(at, kind, node(), log(2, 100), away);
+        put_on_any_node(at, kind, log(2, 100), away);
         break;
       case FaultKind::kStall:
       case FaultKind::kPause:
@@ -255,7 +259,7 @@ class FaultDrawer {
         put(at, kind, node(), away);
         break;
       case FaultKind::kSlowCpu:
-        put(at, kind, node(), log(10, 3000), away);
+        put_on_any_node(at, kind, log(10, 3000), away);
         break;
       case FaultKind::kClock:
         add_clock(at, away);
@@ -299,7 +303,7 @@ class FaultDrawer {
         put(at, kind, log(128, 1024), away);
         break;
       case FaultKind::kClog:
-        put(at, kind, node(), log(30, 2000), away);
+        put_on_any_node(at, kind, log(30, 2000), away);
         break;
       default:  // drawn by functions of their own, or together with the fault that they end
         break;
