@@ -1,4 +1,4 @@
-# The manual as a site, for Debian 12's mkdocs: `mkdocs serve` shows it, `mkdocs build` writes it to build/site.
+# The manual as a site, for Debian's mkdocs: `mkdocs serve` shows it, `mkdocs build` writes it to build/site.
 site_name: Drumlin
 site_description: The manual of Drumlin, a strongly consistent, S3-compatible object and key-value store
 site_dir: build/site

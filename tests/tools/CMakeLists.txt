@@ -2,7 +2,7 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME tools_test
-  COMMAND ${Python3_EXECUTABLE} -m unittest discover -s tests/tools -t tests/tools -p "*_test.py"
+  COMMAND ${Python3_EXECUTABLE} -m unittest discover -v -s tests/tools -t tests/tools -p "*_test.py"
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(tools_test PROPERTIES LABELS "core;tools" TIMEOUT 180)
 

@@ -1,16 +1,17 @@
 """tools/mutants: sites, schemata, the hunt and the score. Only a file of a few lines is compiled."""
 
 import dataclasses
+import importlib
 import os
 import pathlib
 import subprocess
 import tempfile
+import types
 import unittest
 from collections.abc import Mapping
 
 from tree import ROOT, Tree
 
-import mutant_finder
 import mutant_patches
 import mutant_runs
 import mutant_schemata
@@ -45,9 +46,16 @@ bool send(int);
 INCLUDES = "".join(f'#include "{path}"\n' for path in HEADERS)
 
 
+def finder() -> types.ModuleType:
+    try:
+        return importlib.import_module("mutant_finder")
+    except ImportError as error:
+        raise unittest.SkipTest(f"{error}; tools/deps installs python3-clang-14 where apt has it") from error
+
+
 def sites_of(code: str) -> list[Site]:
     with Tree({**HEADERS, PATH: INCLUDES + code}) as root:
-        return mutant_finder.find(pathlib.Path(root), [PATH], ["-std=c++20", f"-I{root}"])[PATH]
+        return finder().find(pathlib.Path(root), [PATH], ["-std=c++20", f"-I{root}"])[PATH]
 
 
 def changes(code: str) -> list[tuple[str, str]]:
@@ -101,7 +109,7 @@ class Finder(unittest.TestCase):
         self.assertEqual({name.rsplit(":", 1)[0] for name in before}, {"wal/a.cpp:f:drop", "wal/a.cpp:f:negate"})
 
     def test_code_that_does_not_parse_is_refused(self) -> None:
-        with self.assertRaises(mutant_finder.ParseError):
+        with self.assertRaises(finder().ParseError):
             sites_of("void f() { unknown(); }")
 
 

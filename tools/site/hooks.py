@@ -95,6 +95,12 @@ def on_files(files: Any, config: Any) -> Any:
     return files
 
 
+def on_env(env: Any, files: Any, **_: Any) -> Any:
+    """The theme's jQuery has another name in each release of Debian."""
+    env.globals["jquery"] = next(file.src_uri for file in files if file.src_uri.startswith("js/jquery-"))
+    return env
+
+
 def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
     root = root_of(config)
     path = Path(page.file.abs_src_path).relative_to(root).as_posix()
