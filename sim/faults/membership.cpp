@@ -60,7 +60,8 @@ bool MembershipFaults::strike(const Fault& fault) {
 void MembershipFaults::end() {
   ended_ = true;
   if (plan_.joiners == 0 && plan_.oracle == 0) return;
-  for (uint32_t node = 1; node <= plan_.founders(); ++node)
+  // Joiners too: with `older_levels`, upgraded founders would rightly give them no replica.
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
     cluster_.upgrade(node);
   if (plan_.joiners > 0) strike({0, FaultKind::kJoin, plan_.nodes});
 }

@@ -21,7 +21,7 @@ class TimersDrill {
         audit_(client.rng.duration_between(300ms, 900ms)),
         scrub_(client.rng.duration_between(1s, 2s)),
         kept_(client.rng.duration_between(2s, 4s)),
-        retry_(client.rng.duration_between(10ms, 30ms)),
+        retry_(std::chrono::milliseconds(client.rng.between(10, 30))),
         services_(MockServices::start(client.runtime, kPort, client.rng.stream("services"))) {}
 
   void run() {
