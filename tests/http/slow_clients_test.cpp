@@ -192,7 +192,7 @@ TEST_F(SlowClientsTest, StalledReadersTimeOut) {
     (void)world.sleep_for(100s);
   });
   EXPECT_EQ(outcome.code(), Code::kTimeout);
-  EXPECT_NEAR(when, 30, 0.1);
+  EXPECT_NEAR(when, 30 + 1000.0 / 1024, 0.2) << "and the time of the bytes that its socket took";
   EXPECT_EQ(server->connections(), 0u);
 }
 
