@@ -54,7 +54,7 @@ foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js dia
 endforeach()
 # The comment that begins a header and describes the commands of a rig.
 foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/bodies/commands.h permits=rigs/semaphore/rig.h
-        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h sites=sites/rig.h)
+        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h)
   string(REPLACE "=" ";" file "${file}")
   list(GET file 0 rig)
   list(GET file 1 file)

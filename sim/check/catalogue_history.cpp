@@ -105,7 +105,8 @@ CatalogueHistory::~CatalogueHistory() = default;
 
 void CatalogueHistory::follow(World& world, Cluster& cluster) {
   commands_ = std::make_unique<AppliedCommands>(cluster, GroupId(shard::kCatalogueShard));
-  commands_->listen([this, &world](const AppliedCommands::Entry& entry) {
+  commands_->listen([this, &world, &cluster](const AppliedCommands::Entry& entry) {
+    if (!cluster.keeps_role()) return;
     const auto reply = shard::decode_reply(entry.reply);
     if (reply.ok()) apply(world.now(), entry.index, entry.command, *reply);
   });

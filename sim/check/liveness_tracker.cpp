@@ -189,7 +189,7 @@ void LivenessTracker::look(uint32_t node) {
   } else if (machine.disk().slow(now) || machine.slow(now)) {
     suffers(node, node, kCatchesUp);
   }
-  if (machine.refuses(now) || !world_.names().sound(name_of_node(node))) {
+  if (machine.refuses(now) || !world_.names().sound(name_of_node(node, cluster_.site()))) {
     suffers(node, node, kConnects);
   }
 }

@@ -45,6 +45,13 @@ class MemoryChecker {
   // outlive the view. Null: they are not known.
   std::unique_ptr<kv::View> newest_rows(GroupId group, LogIndex newest, const std::string& prefix);
 
+  // Whether the replicas that were not made to differ have had this state after the entry.
+  bool is_common_state(GroupId group, LogIndex index, uint64_t hash) {
+    const auto& hashes = histories_[group].hashes;
+    const auto known = hashes.find(index.value());
+    return known != hashes.end() && known->second == hash;
+  }
+
   // The values of a row, each with the index of its entry. No value: the row was removed.
   using Versions = std::vector<std::pair<LogIndex, std::optional<std::string>>>;
   using Rows = std::map<std::string, Versions, std::less<>>;  // by key without Keys::all()

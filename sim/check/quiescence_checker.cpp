@@ -13,7 +13,7 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 29> kStates = {
+constexpr std::array<std::string_view, 33> kStates = {
     "drumlin_ready",
     "drumlin_condition",
     "drumlin_fibers",  // listeners and timers have theirs for good
@@ -44,6 +44,10 @@ constexpr std::array<std::string_view, 29> kStates = {
     "drumlin_coding_blocked",
     "drumlin_coding_degraded_bodies",
     "drumlin_coding_fragments_to_restore",
+    "drumlin_site_role",
+    "drumlin_site_lag_seconds",  // a moment ages until the next one
+    "drumlin_site_feed_room_bytes",
+    "drumlin_tier_bytes",
 };
 
 bool is_state(const std::string& name) {
@@ -51,9 +55,11 @@ bool is_state(const std::string& name) {
 }
 
 // Changes wait for a backup until its next run, which no node begins.
-bool is_of_backup(const observe::Labels& labels) {
+bool is_never_taken(const observe::Labels& labels) {
   const auto consumer = labels.find("consumer");
-  return consumer != labels.end() && consumer->second.starts_with(shard::kBackupConsumer);
+  return consumer != labels.end() &&
+         (consumer->second.starts_with(shard::kBackupConsumer) ||
+          consumer->second == std::string(shard::kGroupConsumer).append(kIdleConsumer));
 }
 
 }  // namespace
@@ -62,7 +68,8 @@ std::string QuiescenceChecker::above(uint64_t node, uint64_t boot,
                                      const observe::Metrics& metrics) {
   std::string why;
   metrics.read_gauges([&](const std::string& name, const observe::Labels& labels, double value) {
-    if (is_state(name) || is_of_backup(labels)) return;
+    if (is_state(name) || is_never_taken(labels)) return;
+    if (has_steady_writes_ && name == "drumlin_disk_assumed_bytes") return;
     const std::string found = above(node, boot, name, value);
     if (why.empty()) why = found;
   });

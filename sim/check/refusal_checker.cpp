@@ -6,9 +6,8 @@
 
 namespace drumlin::sim {
 
-void RefusalChecker::on_begin(World& world, Cluster& cluster) {
+void RefusalChecker::on_begin(World& /*world*/, Cluster& cluster) {
   cluster_ = &cluster;
-  if (next_ != nullptr) next_->on_begin(world, cluster);
 }
 
 void RefusalChecker::on_phase(std::string_view phase) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -14,6 +15,11 @@ enum class Class : uint8_t { kNone, kSafety, kLiveness, kCrash };
 
 class Verdict {
  public:
+  Verdict() = default;
+  // A view of `whole` for the checkers of one part, whose violations begin with `prefix`.
+  Verdict(const Verdict& whole, std::string prefix)
+      : findings_(whole.findings_), prefix_(std::move(prefix)) {}
+
   // `what` describes the violation, with its numbers.
   void safety(const std::string& checker, const std::string& what) {
     violate(Class::kSafety, checker, what);
@@ -24,30 +30,40 @@ class Verdict {
   void crash(const std::string& what) { violate(Class::kCrash, "halt", what); }
 
   // Called at the first violation, right after it was found.
-  void on_violation(std::function<void()> callback) { on_violation_ = std::move(callback); }
+  void on_violation(std::function<void()> callback) {
+    findings_->on_violation = std::move(callback);
+  }
 
   // Counts every evaluation for the report, which shows checkers that never ran.
-  void evaluated(const std::string& checker, uint64_t n = 1) { evaluations_[checker] += n; }
+  void evaluated(const std::string& checker, uint64_t n = 1) {
+    findings_->evaluations[checker] += n;
+  }
 
-  bool violated() const { return class_ != Class::kNone; }
-  Class kind() const { return class_; }
-  const std::string& checker() const { return checker_; }
-  const std::string& what() const { return what_; }
-  const std::map<std::string, uint64_t>& evaluations() const { return evaluations_; }
+  bool violated() const { return kind() != Class::kNone; }
+  Class kind() const { return findings_->kind; }
+  const std::string& checker() const { return findings_->checker; }
+  const std::string& what() const { return findings_->what; }
+  const std::map<std::string, uint64_t>& evaluations() const { return findings_->evaluations; }
 
  private:
+  struct Findings {
+    Class kind = Class::kNone;
+    std::string checker;
+    std::string what;
+    std::map<std::string, uint64_t> evaluations;
+    std::function<void()> on_violation;
+  };
+
   void violate(Class kind, const std::string& checker, const std::string& what) {
     if (violated()) return;
-    class_ = kind;
-    checker_ = checker;
-    what_ = what;
-    if (on_violation_) on_violation_();
+    findings_->kind = kind;
+    findings_->checker = checker;
+    findings_->what = prefix_ + what;
+    if (findings_->on_violation) findings_->on_violation();
   }
-  Class class_ = Class::kNone;
-  std::string checker_;
-  std::string what_;
-  std::map<std::string, uint64_t> evaluations_;
-  std::function<void()> on_violation_;
+
+  std::shared_ptr<Findings> findings_ = std::make_shared<Findings>();
+  std::string prefix_;
 };
 
 }  // namespace drumlin::sim

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include "sim/explain/page.h"
 
@@ -20,11 +21,15 @@ int explain(const Plan& plan, const std::string& replay, const std::string& out,
   }
   Children children(limits);
   children.start(plan.seed, replay, [&] {
-    Recorder recorder(plan);
-    RunOptions options;
-    options.run_observer = &recorder;
-    const Report report = run(plan, options);
-    file << page_of(recorder, report, replay);
+    std::optional<Recorder> recorder;
+    const auto record = [&](uint32_t site) {
+      return run(plan, {.run_observer = &recorder.emplace(plan, site), .observed_site = site});
+    };
+    const Report report = record(0);
+    // A page shows one cluster: the one that the violation names.
+    if (!plan.standby.empty() && report.detail.find("site 1") < report.detail.find("site 0"))
+      record(1);
+    file << page_of(*recorder, report, replay);
     std::error_code ignored;
     if (!file.flush()) std::filesystem::resize_file(unfinished, 0, ignored);
     return report;

@@ -107,6 +107,8 @@ uint64_t last_due(const Plan& plan) {
   uint64_t last = due.empty() ? 0 : *std::max_element(due.begin(), due.end());
   for (const Fault& fault : plan.faults)
     last = std::max<uint64_t>(last, fault.at_ms);
+  for (const Plan& standby : plan.standby)
+    last = std::max(last, last_due(standby));
   return last;
 }
 
@@ -116,6 +118,8 @@ void end_at(Plan& plan, uint64_t ms) {
   const std::vector<uint64_t> due = due_times(plan);
   remove_ops(plan, [&](size_t i) { return due[i] > ms; });
   std::erase_if(plan.faults, [&](const Fault& fault) { return fault.at_ms > ms; });
+  for (Plan& standby : plan.standby)
+    end_at(standby, ms);
 }
 
 // Compresses the plan's times.
@@ -199,6 +203,11 @@ void use_shards(Plan& plan, uint32_t count) {
   }
   for (Aim& aim : plan.aims)
     aim.shard %= plan.shards;
+  for (Plan& standby : plan.standby) {
+    standby.shards = plan.shards;
+    use_shards(standby, plan.shards);
+    standby.shards = Plan().shards;  // as decode() leaves it
+  }
 }
 
 void use_buckets(Plan& plan, uint32_t count) {
@@ -224,6 +233,8 @@ void remove_faults(Plan& plan) {
   plan.faults.clear();
   plan.aims.clear();
   plan.holds.clear();
+  for (Plan& standby : plan.standby)
+    remove_faults(standby);
 }
 
 bool is_name_fault(const Fault& fault) {
@@ -247,10 +258,10 @@ std::string_view name_of(std::string_view line) {
 
 // Edited as numbers, or part of the budget, or the seed.
 bool is_plain_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 17> kOthers = {
-      "drumlin-plan", "seed",     "op",      "fault",       "aim",    "hold",
-      "nodes",        "shards",   "clients", "buckets",     "users",  "core",
-      "comeback",     "survivor", "budget",  "duration_ms", "history"};
+  constexpr std::array<std::string_view, 19> kOthers = {
+      "drumlin-plan", "seed",        "op",      "fault",   "aim",  "hold",     "nodes",
+      "shards",       "clients",     "buckets", "users",   "core", "comeback", "survivor",
+      "budget",       "duration_ms", "history", "standby", "step"};
   return std::find(kOthers.begin(), kOthers.end(), name) == kOthers.end();
 }
 
@@ -356,6 +367,23 @@ void add_times_and_sizes(std::vector<Edit>& out) {
   });
 }
 
+// Its nodes, settings and faults are edited as those of the first cluster.
+void add_standby(const Plan& plan, size_t parts, std::vector<Edit>& out) {
+  if (plan.standby.empty()) return;
+  out.emplace_back([](Plan& p) { p.standby.clear(); });
+  for (Edit& edit : edits(plan.standby[0], parts)) {
+    out.emplace_back([own = std::move(edit)](Plan& p) {
+      if (p.standby.empty()) return;
+      // Edits read the text of a plan, which must be valid by itself.
+      Plan whole = standby_of(p);
+      own(whole);
+      Plan changed = p;
+      changed.standby = {std::move(whole)};
+      if (auto decoded = Plan::decode(changed.encode()); decoded.ok()) p = std::move(*decoded);
+    });
+  }
+}
+
 }  // namespace
 
 std::string short_text(const Plan& plan) {
@@ -373,14 +401,17 @@ std::string short_text(const Plan& plan) {
 }
 
 uint64_t weight(const Plan& plan) {
-  uint64_t sites = 0;
+  uint64_t more = 0;
   for (const HoldRule& hold : plan.holds)
-    sites += hold.percent;
-  return short_text(plan).size() + sites +
+    more += hold.percent;
+  for (const Plan& standby : plan.standby)
+    more += uint64_t{20} * standby.nodes;
+  return short_text(plan).size() + more +
          uint64_t{20} * (plan.nodes + plan.shards + plan.clients + plan.buckets + plan.users);
 }
 
 bool within_budget(const Plan& plan) {
+  if (!plan.standby.empty() && !within_budget(standby_of(plan))) return false;
   if (plan.oracle != 0) return oracle_sees_all(plan);
   const placement::ShardTable table = table_of(plan);
   const uint32_t all = all_nodes(plan);
@@ -463,6 +494,8 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
   };
   divide(plan.history.size(),
          [](Plan& p, size_t begin, size_t end) { erase_range(p.history, begin, end); });
+  divide(plan.steps.size(),
+         [](Plan& p, size_t begin, size_t end) { erase_range(p.steps, begin, end); });
   divide(plan.ops.size(), [](Plan& p, size_t begin, size_t end) {
     remove_ops(p, [&](size_t i) { return i >= begin && i < end; });
   });
@@ -474,6 +507,7 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
   }
   divide(plan.faults.size(),
          [](Plan& p, size_t begin, size_t end) { erase_range(p.faults, begin, end); });
+  add_standby(plan, parts, out);
   add_holds(plan, out);
   add_shapes(plan, out);
   add_settings(plan, out);

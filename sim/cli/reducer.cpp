@@ -23,8 +23,9 @@ Reducer::Reducer(Plan plan, uint64_t events)
 // The first pass removes halves, later ones smaller parts. Once no smallest part can be removed,
 // everything is retried with other seeds.
 bool Reducer::begin_pass() {
-  const size_t max =
-      std::max({best_.ops.size(), best_.faults.size(), best_.history.size(), size_t{2}});
+  const size_t of_standby = best_.standby.empty() ? 0 : best_.standby[0].faults.size();
+  const size_t max = std::max({best_.ops.size(), best_.faults.size(), best_.history.size(),
+                               best_.steps.size(), of_standby, size_t{2}});
   if (std::exchange(improved_, false)) {
     reseeded_ = 0;
     parts_ = std::clamp<size_t>(parts_, 2, max);

@@ -15,114 +15,13 @@
 #include "shard/check_rows.h"
 #include "shard/read_value.h"
 #include "sim/check/stored_bodies.h"
+#include "sim/cluster/node_config.h"
 #include "sim/cluster/node_hooks.h"
-#include "sim/plan/draw_drill.h"
 #include "sim/plan/old_release.h"
-#include "sim/plan/rounds.h"
 #include "sim/rocksdb/rocksdb.h"
 
 namespace drumlin::sim {
 namespace {
-
-std::string host_of(const Plan& plan, uint32_t node) {
-  return plan.names != 0 ? name_of_node(node) : fmt::format("10.0.0.{}", node);
-}
-
-node::Config make_config(const Plan& plan, uint32_t node) {
-  node::Config config;
-  config.id = NodeId(node);
-  config.listen = host_of(plan, node);
-  config.cluster_secret = "between us";
-  config.shards = plan.shards;
-  config.access_key = kAccessKey;
-  config.secret_key = kSecretKey;
-  config.kv_engine = plan.kv == KvEngine::kMemory    ? "memory"
-                     : plan.kv == KvEngine::kRocksDb ? "rocksdb"
-                     : plan.kv == KvEngine::kFile    ? "file"
-                                                     : "segment";
-  if (plan.kv == KvEngine::kSegment) {
-    config.compression = bodies::name_of(static_cast<bodies::Codec>(plan.compression));
-  }
-  config.segment_bytes = uint64_t{plan.segment_kib} << 10;
-  config.kv_path = "kv";
-  config.kv_write_buffer_bytes = uint64_t{plan.kv_buffer_kib} << 10;
-  config.kv_cache_bytes = uint64_t{plan.kv_cache_kib} << 10;
-  // Small, so that rows are evicted and reads reach the simulated disk.
-  config.kv_row_cache_bytes = config.kv_cache_bytes / 16;
-  config.kv_flush_wal_bytes = uint64_t{plan.kv_flush_kib} << 10;
-  config.wal_retain_bytes = uint64_t{plan.wal_segment_kib} << 10;
-  config.wal_max_bytes = 2 * config.wal_retain_bytes;
-  config.reserve_bytes = uint64_t{plan.reserve_kib} << 10;
-  config.inline_bytes = plan.inline_bytes;
-  config.encrypts = plan.encrypted != 0;
-  config.strict = round_owns_users(plan);
-  config.listed_milliseconds = plan.listed_milliseconds != 0;
-  config.chunk_bytes = plan.chunk_bytes;
-  config.limits.least_part_bytes = 0;
-  config.timers.reader_patience = 3s;
-  config.timers.draft_patience = 8s;
-  config.lifecycle_day = kSimulatedDay;
-  config.timers.leftovers = 2s;
-  config.timers.scrub = 5s;
-  config.limits.scrub_bytes_per_s = uint64_t{plan.scrub_kib} << 10;
-  config.log_level = "debug";
-  config.log_lines_per_s = 0;
-  config.wal_segment_bytes = uint64_t{plan.wal_segment_kib} << 10;
-  config.wal_grow_bytes = uint64_t{plan.wal_grow_kib} << 10;
-  config.wal_spare_files = plan.wal_spares;
-  config.write_once_bytes = plan.write_once_bytes;
-  config.write_once_percent = plan.write_once_percent;
-  config.moves_replicas = plan.changes_members() || !plan.history.empty();
-  config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
-                    : plan.sync == LogSync::kInterval ? "interval"
-                                                      : "never";
-  config.limits.log_cache_bytes = size_t{plan.log_cache_kib} << 10;
-  config.limits.wal_queue_bytes = size_t{plan.wal_queue_kib} << 10;
-  config.limits.append_bytes = size_t{plan.append_kib} << 10;
-  config.limits.append_inflight_messages = plan.inflight_messages;
-  if (plan.buckets_per_user != 0) config.limits.buckets_per_user = plan.buckets_per_user;
-  config.limits.request_timeout = 4s;
-  if (plan.ledger_steps > 0) {
-    config.webhooks = {"receiver http://" + std::string(kWebhookReceiver)};
-    config.webhook_attempts = UINT32_MAX;  // the receiver accepts every message in the end
-    config.webhook_retry = 50ms;
-  }
-  if (plan.tight != 0) {
-    // Those that let others wait. Clients are never refused for them alone.
-    config.limits.body_bytes_in_flight = 8u << 20;
-    config.limits.append_inflight_bytes = 1;
-    config.limits.snapshot_bytes_per_s = 1u << 20;
-    config.limits.catch_up_bytes_per_s = 1u << 20;
-    config.limits.peer_requests = 4;
-    config.limits.peer_reply_bytes = 4096;
-    config.limits.peer_small_replies = 4;
-    config.limits.peer_handshakes = 2;
-  }
-  config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
-  config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
-  const NodeSetup setup = plan.setup_of(node);
-  for (uint32_t bay = 1; bay <= setup.drives; ++bay)
-    config.drives.push_back(DataDrives::path_of(bay));
-  config.timers.coding_age = std::chrono::milliseconds(plan.coding_age_ms);
-  config.timers.fragment_check = std::chrono::milliseconds(plan.fragment_check_ms);
-  config.limits.coding_bytes_per_s = uint64_t{plan.coding_kib} << 10;
-  config.peer_tls = plan.peer_tls != 0;
-  config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
-  if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);
-  if (setup.zone != 0) config.zone = fmt::format("zone-{}", setup.zone - 1);
-  if (drill_of(plan) == Drill::kAudit) {
-    config.audit_file = kAuditFile;
-    config.audit_required = (plan.seed + node) % 4 != 0;
-  }
-  config.joins = node > plan.founders();
-  for (uint32_t n = 1; n <= plan.founders() && !config.joins; ++n) {
-    const std::string host = host_of(plan, n);
-    config.members.push_back(
-        {NodeId(n), {host, config.peer_port}, {host, config.s3_port}, {host, config.api_port}});
-  }
-  DRUMLIN_CHECK_OK(config.validate());
-  return config;
-}
 
 void install_drives(const Plan& plan, uint32_t node, DataDrives& drives) {
   const NodeSetup setup = plan.setup_of(node);
@@ -159,14 +58,16 @@ uint64_t forgotten(const replica::Repair::Tally& tally) {
 
 }  // namespace
 
-Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log)
+Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log,
+                 uint32_t site)
     : world_(world),
       verdict_(verdict),
       log_(std::move(log)),
+      site_(site),
       weak_(plan.sync == LogSync::kAlways ? kAll : plan.weak()),
       shards_(plan.shards),
       full_level_(plan.older_levels != 0 ? shard::kNamedDisks - 1 : shard::kNewestLevel),
-      raft_(verdict, voters_of(membership::planned_table(make_config(plan, 1))),
+      raft_(verdict, voters_of(membership::planned_table(make_config(plan, site, 1))),
             [this](NodeId node, GroupId group, LogIndex index) {
               return on_platter(node, group, index);
             }),
@@ -196,15 +97,17 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
     return node(static_cast<uint32_t>(id.value()))->parts().services->options.disk;
   });
   if (weak_ != kAll) raft_.damaged(NodeId(weak_));
-  world.chaos().listen(
-      [this](uint32_t machine, std::string_view probe) { reached(machine, probe); });
+  world.chaos().listen([this](uint32_t machine, std::string_view probe) {
+    if (site_of_machine(machine) == site_) reached(node_on_machine(machine), probe);
+  });
 }
 
 void Cluster::add_node(const Plan& plan) {
   const uint32_t n = nodes() + 1;
-  Machine& machine = world_.add_machine(NodeId(n));
-  auto slot = std::make_unique<Slot>(machine, raft_, audits_, clocks_, memory_, replica_events_);
-  slot->config = make_config(plan, n);
+  Machine& machine = world_.add_machine(NodeId(machine_number(site_, n)));
+  auto slot =
+      std::make_unique<Slot>(NodeId(n), machine, raft_, audits_, clocks_, memory_, replica_events_);
+  slot->config = make_config(plan, site_, n);
   install_drives(plan, n, machine.drives());
   slot->may_start = !slot->config.joins;
   slot->config.feature_level = full_level_;
@@ -326,7 +229,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
   const bool refused = ended.is(Code::kRefused) || ended.is(Code::kFailedPrecondition);
   if (slot.unwanted && (refused || ended.ok())) return;
-  verdict_.crash(fmt::format("node {} stopped: {}", slot.machine.id().value(), ended.to_string()));
+  verdict_.crash(fmt::format("node {} stopped: {}", slot.id.value(), ended.to_string()));
 }
 
 // Whether a node may halt for this reason: its disk failed, and the message says so, as an operator
@@ -368,11 +271,11 @@ void Cluster::disk_full(const Slot& slot, uint64_t left) {
   if (left < slot.config.reserve_bytes / 2) return;
   verdict_.safety(
       "room", fmt::format("node {} had {} bytes left, of a reserve of {}, and has filled its disk",
-                          slot.machine.id().value(), left, slot.config.reserve_bytes));
+                          slot.id.value(), left, slot.config.reserve_bytes));
 }
 
 void Cluster::exited(Slot& slot, Exit how) {
-  const auto node = static_cast<uint32_t>(slot.machine.id().value());
+  const auto node = static_cast<uint32_t>(slot.id.value());
   if (how == Exit::kHalted && !excused(slot, slot.machine.halt_reason())) {
     verdict_.crash(fmt::format("node {} halted: {}", node, slot.machine.halt_reason()));
   }
@@ -410,7 +313,7 @@ void Cluster::stop(uint32_t node) {
 std::string Cluster::still_stopping(Nodes set) const {
   std::string out;
   for (const auto& slot : slots_) {
-    const uint64_t id = slot->machine.id().value();
+    const uint64_t id = slot->id.value();
     if (!holds(set, static_cast<uint32_t>(id)) || !slot->told_to_stop) continue;
     out += fmt::format("{}node {}: {}", out.empty() ? "" : "; ", id,
                        fiber_names(slot->machine.runtime().domain()));
@@ -533,15 +436,15 @@ bool Cluster::serves_all_features() const {
 // last operation of the clients still runs the old one.
 std::string Cluster::below_newest_level(Nodes set) {
   for (auto& slot : slots_) {
-    if (!holds(set, static_cast<uint32_t>(slot->machine.id().value()))) continue;
+    if (!holds(set, static_cast<uint32_t>(slot->id.value()))) continue;
     for (const replica::ShardStatus& shard : slot->node->parts().replicas->status()) {
       const raft::Nodes voters = replicas_of(shard.shard);
       const bool old = std::any_of(voters.begin(), voters.end(), [this](NodeId voter) {
         return config(static_cast<uint32_t>(voter.value())).feature_level < shard::kNewestLevel;
       });
       if (old || !all_in(set, shard.shard) || shard.level == shard::kNewestLevel) continue;
-      return fmt::format("node {}, shard {}: at feature level {}", slot->machine.id().value(),
-                         shard.shard, shard.level);
+      return fmt::format("node {}, shard {}: at feature level {}", slot->id.value(), shard.shard,
+                         shard.level);
     }
   }
   return {};
@@ -570,7 +473,7 @@ std::string Cluster::unconverged(Nodes set) {
 std::string Cluster::busy(Nodes set) {
   std::string why;
   for (auto& slot : slots_) {
-    const uint64_t id = slot->machine.id().value();
+    const uint64_t id = slot->id.value();
     if (!holds(set, static_cast<uint32_t>(id))) continue;
     node::Node::Parts& parts = slot->node->parts();
     if (parts.gauges == nullptr) return fmt::format("node {} is starting", id);
@@ -607,12 +510,19 @@ size_t Cluster::unknown_log_files(const Slot& slot) {
   return unknown + spares - std::min<size_t>(spares, slot.config.wal_spare_files);
 }
 
+void Cluster::expect_steady_entries() {
+  quiescence_.allow_steady_writes();
+  entries_due_.clear();
+  for (uint32_t shard = 0; shard < shards_; ++shard)
+    entries_due_.push_back(raft_.committed(GroupId(shard)));
+}
+
 std::string Cluster::behind(Nodes set) {
   set = without_removed(set);
   const std::string stopping = still_stopping(set);
   if (!stopping.empty()) return "told to stop, and still at work: " + stopping;
   for (auto& slot : slots_) {
-    const uint64_t id = slot->machine.id().value();
+    const uint64_t id = slot->id.value();
     if (!holds(set, static_cast<uint32_t>(id))) continue;
     if (slot->node == nullptr || slot->node->parts().replicas == nullptr) {
       return fmt::format("node {} does not run", id);
@@ -624,7 +534,10 @@ std::string Cluster::behind(Nodes set) {
       if (shard.leader == NodeId())
         return fmt::format("node {}, shard {}: no leader of{}", id, shard.shard,
                            candidates(shard.shard));
-      if (shard.applied < committed || shard.last != shard.commit) {
+      const bool lags = entries_due_.empty()
+                            ? shard.applied < committed || shard.last != shard.commit
+                            : shard.applied < entries_due_[shard.shard];
+      if (lags) {
         return fmt::format(
             "node {}, shard {}: applied {}, commit {}, last {}; committed anywhere {}", id,
             shard.shard, shard.applied.value(), shard.commit.value(), shard.last.value(),
@@ -632,6 +545,7 @@ std::string Cluster::behind(Nodes set) {
       }
     }
   }
+  if (!entries_due_.empty()) expect_steady_entries();
   if (std::string why = unsettled(set); !why.empty()) return why;
   for (const GroupId group : audits_.spoiled()) {
     const auto shard = static_cast<uint32_t>(group.value());
@@ -646,7 +560,7 @@ std::string Cluster::behind(Nodes set) {
 std::string Cluster::untidy(Nodes set) {
   std::string why;
   for (auto& slot : slots_) {
-    if (!holds(set, static_cast<uint32_t>(slot->machine.id().value())) || !why.empty()) continue;
+    if (!holds(set, static_cast<uint32_t>(slot->id.value())) || !why.empty()) continue;
     slot->machine.look([&] { why = untidy(*slot); });
   }
   return why;
@@ -656,7 +570,7 @@ std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
   if (!parts.data->kv->durable()) return {};
   if (const std::string& why = parts.completeness->why_protected(); !why.empty()) {
-    return fmt::format("node {} frees no old files: {}", slot.machine.id().value(), why);
+    return fmt::format("node {} frees no old files: {}", slot.id.value(), why);
   }
   const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
   for (uint32_t shard = 0; shard < shards_; ++shard) {
@@ -667,7 +581,7 @@ std::string Cluster::untidy(Slot& slot) {
     if (!census.ok()) continue;  // damage from `rot`, which the next reader reports
     verdict_.evaluated("chunks");
     const auto say = [&](std::string_view what, std::optional<uint64_t> number = {}) {
-      return fmt::format("node {}, shard {}: {}{}", slot.machine.id().value(), shard, what,
+      return fmt::format("node {}, shard {}: {}{}", slot.id.value(), shard, what,
                          number ? fmt::format(" {}", *number) : "");
     };
     if (!census->lacking.empty()) return say("lacks chunks of body", census->lacking[0].number);

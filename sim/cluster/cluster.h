@@ -24,6 +24,7 @@
 #include "sim/check/raft_checker.h"
 #include "sim/check/verdict.h"
 #include "sim/plan/plan.h"
+#include "sim/runtime/sites.h"
 #include "sim/runtime/world.h"
 
 namespace drumlin::sim {
@@ -34,8 +35,8 @@ inline constexpr std::string_view kWebhookReceiver = "10.0.1.1:80";  // the firs
 inline constexpr uint16_t kS3Port = 9000;
 inline constexpr uint16_t kApiPort = 9001;
 
-inline std::string name_of_node(uint32_t node) {
-  return "node-" + std::to_string(node);
+inline std::string name_of_node(uint32_t node, uint32_t site = 0) {
+  return "node-" + std::to_string(machine_number(site, node));
 }
 
 // As long as a day of lifecycle rules lasts here.
@@ -49,8 +50,11 @@ class Cluster {
 
   // `log`: receives the nodes' log lines; may be null. The world must be destroyed before the
   // cluster, because its fibers use the cluster while they are unwound.
-  Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log);
+  Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogSink log,
+          uint32_t site = 0);
 
+  // 0, or 1 for the cluster that begins as the standby.
+  uint32_t site() const { return site_; }
   uint32_t nodes() const { return static_cast<uint32_t>(slots_.size()); }
   // Adds the machine with the next number. Unless it is a founder, it waits for let_join().
   void add_node(const Plan& plan);
@@ -135,6 +139,8 @@ class Cluster {
 
   // Whether the others have admitted the node since its start.
   bool takes_part(uint32_t node) const;
+  // Whether all founders do.
+  bool has_begun() const;
   // Whether it takes part, and is not about to end.
   bool takes_commands(uint32_t node) const;
   // An operator tells a running node to replace the disk of `node`. `done`: called if all nodes
@@ -184,6 +190,10 @@ class Cluster {
   void stop_observing();
   bool is_observed() const { return observed_; }
 
+  // A standby gets rows instead of the clients' commands, so models that follow these must end.
+  void expect_other_role() { keeps_role_ = false; }
+  bool keeps_role() const { return keeps_role_; }
+
   RaftChecker& raft() { return raft_; }
   // Whether a replica was made to differ from the others.
   bool diverges() const { return !audits_.spoiled().empty(); }
@@ -222,6 +232,9 @@ class Cluster {
   // come to rest (quiescence_checker.h), and have no row or file without an owner (disk_owners.h).
   // All shards must have reached their targets. Empty: they have converged.
   std::string unconverged(Nodes set);
+  // Paired sites record a new moment all the time, so no look finds all entries applied. After this
+  // call, those count that were committed by now, or by the last look that found these applied.
+  void expect_steady_entries();
   // A further condition of that, which says why it does not hold.
   void add_condition(std::function<std::string(Nodes)> condition) {
     conditions_.push_back(std::move(condition));
@@ -243,9 +256,10 @@ class Cluster {
 
  private:
   struct Slot {
-    Slot(Machine& m, RaftChecker& raft, AuditChecker& audits, ClockChecker& clocks,
+    Slot(NodeId number, Machine& m, RaftChecker& raft, AuditChecker& audits, ClockChecker& clocks,
          MemoryChecker& memory, const ReplicaEvents& replica_events)
-        : machine(m), watch(raft, audits, clocks, memory, replica_events, m.id()) {}
+        : id(number), machine(m), watch(raft, audits, clocks, memory, replica_events, number) {}
+    const NodeId id;
     Machine& machine;
     NodeWatch watch;
     DiskOwners owners;
@@ -293,6 +307,7 @@ class Cluster {
   World& world_;
   Verdict& verdict_;
   observe::LogSink log_;
+  const uint32_t site_;
   uint32_t weak_ = kAll;
   std::vector<std::function<void(uint32_t, Exit)>> on_exit_;
   std::vector<std::function<void(uint32_t)>> on_boot_;
@@ -311,8 +326,10 @@ class Cluster {
   MemoryChecker memory_{verdict_,
                         [this](NodeId node, GroupId group) { return state_machine(node, group); }};
   QuiescenceChecker quiescence_;
-  Nodes at_the_end_ = 0;  // nodes that run at the end, and must make progress
+  std::vector<LogIndex> entries_due_;  // by shard; empty: all that are committed
+  Nodes at_the_end_ = 0;               // nodes that run at the end, and must make progress
   bool observed_ = true;
+  bool keeps_role_ = true;
   // Shard, applied index and hash of the states in which check_rows() has found nothing.
   std::set<std::tuple<uint32_t, LogIndex, uint64_t>> tidy_states_;
 };

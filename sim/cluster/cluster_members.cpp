@@ -95,6 +95,13 @@ void Cluster::lose_all_but(uint32_t survivor) {
   }
 }
 
+bool Cluster::has_begun() const {
+  for (uint32_t node = 1; node <= nodes(); ++node) {
+    if (!config(node).joins && !takes_part(node)) return false;
+  }
+  return true;
+}
+
 bool Cluster::takes_commands(uint32_t node) const {
   const Slot& slot = *slots_.at(node - 1);
   return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
@@ -114,8 +121,7 @@ void Cluster::choose_member_to_join(Slot& slot) {
 // Whether the node has ended because its join has failed, or because it was removed.
 bool Cluster::ends_outside(Slot& slot) {
   constexpr uint32_t kStartsAfterRemoval = 2;
-  if (!was_removed(static_cast<uint32_t>(slot.machine.id().value())))
-    return slot.node->parts().config.joins;
+  if (!was_removed(static_cast<uint32_t>(slot.id.value()))) return slot.node->parts().config.joins;
   if (++slot.refusals >= kStartsAfterRemoval) slot.may_start = false;
   return true;
 }
@@ -130,7 +136,8 @@ std::string Cluster::misplaced(uint32_t shard, Nodes set) const {
     return fmt::format("is moving: it has {}, and its target is {}", to_string(members),
                        to_string(target));
   }
-  if (registry_.is_fixed()) return {};
+  // With hosts, copies count those: see HostChecker.
+  if (registry_.is_fixed() || !config(1).host.empty()) return {};
   // Nothing replaces a node that stays away.
   const Nodes away = without_removed(everybody()) & ~set;
   if (config(1).dead_after == Duration(0) && !all_in(~away, shard)) return {};

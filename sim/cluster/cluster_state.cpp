@@ -72,7 +72,7 @@ std::string Cluster::unowned(Nodes set) {
     });
   }
   for (auto& slot : slots_) {
-    const uint64_t id = slot->machine.id().value();
+    const uint64_t id = slot->id.value();
     if (!holds(set, static_cast<uint32_t>(id))) continue;
     verdict_.evaluated("owners");
     slot->machine.look([&] {
@@ -83,8 +83,16 @@ std::string Cluster::unowned(Nodes set) {
   return {};
 }
 
-// Compares the replicas that run and have applied the same entries.
+// REQUIRES: all replicas of the shard run, and have applied the entries that are due.
 std::string Cluster::unequal(uint32_t shard) {
+  // With steady entries, no two replicas need to be at the same index.
+  for (const NodeId id : entries_due_.empty() ? raft::Nodes() : replicas_of(shard)) {
+    const shard::Shard& own = *state_machine(id, GroupId(shard));
+    if (!memory_.is_common_state(GroupId(shard), own.applied(), own.state_hash()))
+      return fmt::format("shard {}: node {} holds a different state, and no audit ends that", shard,
+                         id.value());
+  }
+  if (!entries_due_.empty()) return {};
   std::map<uint64_t, NodeId> hashes;
   for (const NodeId id : replicas_of(shard)) {
     node::Node* node = slots_.at(id.value() - 1)->node;

@@ -28,7 +28,7 @@ int64_t micros(Duration duration) {
 
 }  // namespace
 
-Recorder::Recorder(const Plan& plan) : plan_(plan) {}
+Recorder::Recorder(const Plan& plan, uint32_t site) : plan_(plan), site_(site) {}
 Recorder::~Recorder() = default;
 
 void Recorder::on_raft_cluster(raft::sim::Cluster& cores) {
@@ -45,6 +45,7 @@ void Recorder::on_event(std::string_view line) {
 }
 
 size_t Recorder::nodes() const {
+  if (site_ == 1) return plan_.standby.at(0).nodes;
   if (plan_.schedule.empty()) return std::max(plan_.nodes, last_joiner(plan_.history));
   return plan_.rig == raft::sim::kRig.name ? raft::sim::nodes_of(plan_.schedule) : 1;
 }
@@ -68,6 +69,7 @@ void Recorder::note(uint64_t node, std::string_view words) {
 
 void Recorder::on_begin(World& world, Cluster& cluster) {
   world_ = &world;
+  if (!plan_.standby.empty()) note(0, fmt::format("these are the nodes of site {}", site_));
   cluster.replica_events().listen([this](const ReplicaEvent& event) { happened(event); });
   cluster.on_exit([this, &cluster](uint32_t node, Exit how) {
     ended(node, how, cluster.machine(node).halt_reason());
@@ -93,7 +95,7 @@ void Recorder::on_hold(const Holds::Hold& hold) {
 }
 
 void Recorder::on_request(uint32_t client, const Op& op, uint32_t node) {
-  if (over_) return;
+  if (over_ || site_ != 0) return;
   const std::string bucket = bucket_name(op.bucket);
   const std::string key = key_name(op.key, plan_.odd_keys != 0);
   int64_t shard = -1;
@@ -123,7 +125,7 @@ void Recorder::on_request(uint32_t client, const Op& op, uint32_t node) {
 }
 
 void Recorder::on_response(uint32_t client, const S3Answer& answer) {
-  if (over_) return;
+  if (over_ || site_ != 0) return;
   const size_t row = asked_.at(client);
   requests.cell(row, 1) = now() - requests.cell(row, 0);
   requests.cell(row, 6) = answer.status;
@@ -250,26 +252,37 @@ void Recorder::arrived(const ReplicaEvent& event) {
 
 void Recorder::traced(const Trace::Entry& entry) {
   if (over_) return;
+  if (entry.kind.starts_with("net.")) return traced_network(entry);
+  if (entry.kind == "operator" && entry.text.starts_with("step ")) return note(0, entry.text);
+  if (entry.kind == "rot") {
+    const auto machine = static_cast<uint32_t>(entry.a);
+    if (site_of_machine(machine) == site_)
+      note(node_on_machine(machine), "a bit of " + shortened(entry.text) + " has flipped");
+  }
+  if (site_of_machine(entry.machine) != site_) return;
+  const uint32_t node = node_on_machine(entry.machine);
   if (entry.kind == "raft.role") {
     ReplicaEvent at;
-    at.node = NodeId(entry.machine);
+    at.node = NodeId(node);
     at.group = GroupId(entry.a);
     at.term = terms_[{at.node, at.group}];
     step(at, Step::kRole, number(entry.b));
   } else if (entry.kind == "boot") {
-    processes.add({now(), entry.machine, 1, 0, text("")});
+    processes.add({now(), node, 1, 0, text("")});
   } else if (entry.kind == "pause") {
-    processes.add({now(), entry.machine, 2, number(entry.a / 1000), text("")});
-  } else if (entry.kind == "net.block" || entry.kind == "net.unblock") {
-    if (std::max(entry.a, entry.b) > nodes()) return;  // a client, or an old address
-    cuts.add({now(), number(entry.a), number(entry.b), entry.kind == "net.block" ? 1 : 0});
-  } else if (entry.kind == "net.heal") {
-    cuts.add({now(), 0, 0, 0});
-  } else if (entry.kind == "rot") {
-    note(entry.a, "a bit of " + shortened(entry.text) + " has flipped");
+    processes.add({now(), node, 2, number(entry.a / 1000), text("")});
   } else if (entry.kind == "disk.error") {
-    note(entry.machine, "a disk call on " + shortened(entry.text) + " has failed");
+    note(node, "a disk call on " + shortened(entry.text) + " has failed");
   }
+}
+
+void Recorder::traced_network(const Trace::Entry& entry) {
+  if (entry.kind == "net.heal" && entry.b == site_) cuts.add({now(), 0, 0, 0});
+  if (entry.kind != "net.block" && entry.kind != "net.unblock") return;
+  const uint64_t from = entry.a - machine_number(site_, 0);
+  const uint64_t to = entry.b - machine_number(site_, 0);
+  if (std::max(from, to) > nodes()) return;  // a client, an old address, or the other site
+  cuts.add({now(), number(from), number(to), entry.kind == "net.block" ? 1 : 0});
 }
 
 void Recorder::ended(uint32_t node, Exit how, std::string_view reason) {

@@ -53,7 +53,8 @@ class ScheduleRecorder;
 
 class Recorder : public RunObserver {
  public:
-  explicit Recorder(const Plan& plan);
+  // `site`: the cluster that it is told of.
+  explicit Recorder(const Plan& plan, uint32_t site = 0);
   ~Recorder() override;
 
   void on_begin(World& world, Cluster& cluster) override;
@@ -116,9 +117,11 @@ class Recorder : public RunObserver {
   void sent(const ReplicaEvent& event);
   void arrived(const ReplicaEvent& event);
   void traced(const Trace::Entry& entry);
+  void traced_network(const Trace::Entry& entry);
   void ended(uint32_t node, Exit how, std::string_view reason);
 
   const Plan& plan_;
+  const uint32_t site_;
   const World* world_ = nullptr;
   std::unique_ptr<ScheduleRecorder> schedule_;
   bool over_ = false;  // later events are irrelevant to the violation

@@ -14,9 +14,11 @@ MessageKind held_kind(int64_t number) {
 
 }  // namespace
 
-bool slows(const Fault& fault, const Host& from, const Host& to) {
+bool slows(const Fault& fault, uint32_t site, const Host& from, const Host& to) {
   constexpr uint32_t kFirstClientTag = 1000;
-  return from.tag == fault.a && (fault.b == 0 ? to.tag >= kFirstClientTag : to.tag == fault.b);
+  const uint32_t receiver = machine_number(site, static_cast<uint32_t>(fault.b));
+  return from.tag == machine_number(site, fault.a) &&
+         (fault.b == 0 ? to.tag >= kFirstClientTag : to.tag == receiver);
 }
 
 bool MessageHolds::strike(const Fault& fault) {
@@ -25,7 +27,7 @@ bool MessageHolds::strike(const Fault& fault) {
   holds_.push_back({NodeId(fault.a), held_kind(fault.b), std::chrono::milliseconds(fault.d),
                     world_.now() + std::chrono::milliseconds(fault.c)});
   world_.chaos().set_delays(
-      [this](NodeId sender, MessageKind kind) { return delay_of(sender, kind); });
+      [this](NodeId sender, MessageKind kind) { return delay_of(sender, kind); }, site_);
   return true;
 }
 

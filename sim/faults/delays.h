@@ -10,14 +10,14 @@
 
 namespace drumlin::sim {
 
-// Whether a fault `slow_link` delays the packets of this link.
-bool slows(const Fault& fault, const Host& from, const Host& to);
+// Whether a fault `slow_link` of the site delays the packets of this link.
+bool slows(const Fault& fault, uint32_t site, const Host& from, const Host& to);
 
 // Carries out the faults `hold_messages`. A request waits in its receiver, so it outlives its
 // sender and its connection. Replies and Raft messages wait in their sender.
 class MessageHolds {
  public:
-  explicit MessageHolds(World& world) : world_(world) {}
+  MessageHolds(World& world, uint32_t site) : world_(world), site_(site) {}
 
   // False if the fault is of another kind.
   bool strike(const Fault& fault);
@@ -35,6 +35,7 @@ class MessageHolds {
   Duration delay_of(NodeId sender, MessageKind kind);
 
   World& world_;
+  const uint32_t site_;
   std::vector<Hold> holds_;
 };
 

@@ -30,6 +30,37 @@ bool is_in_log(const SimDisk& disk, const std::string& path) {
          });
 }
 
+void apply_wind(const Fault& wind, uint32_t site, const Host& from, const Host& to,
+                LinkModel& model) {
+  switch (wind.kind) {
+    case FaultKind::kLatency:
+      model.latency_min += ms(wind.a);
+      model.latency_max += ms(wind.a);
+      break;
+    case FaultKind::kSlowLink:
+      if (slows(wind, site, from, to))
+        model.slowed_by = std::max<Duration>(model.slowed_by, ms(wind.d));
+      break;
+    case FaultKind::kReset:
+      model.reset_per_million = std::max(model.reset_per_million, wind.a);
+      break;
+    case FaultKind::kCorrupt:
+      model.corrupt_per_million = std::max(model.corrupt_per_million, wind.a);
+      break;
+    case FaultKind::kPartialIo:
+      model.partial_per_1024 = std::max(model.partial_per_1024, wind.a);
+      break;
+    case FaultKind::kClog:
+      if (from.tag != machine_number(site, wind.a) && to.tag != machine_number(site, wind.a)) break;
+      model.clogged = true;
+      model.bytes_per_second =
+          std::min(model.bytes_per_second, static_cast<uint64_t>(wind.b) << 10);
+      break;
+    default:
+      break;
+  }
+}
+
 }  // namespace
 
 EnvironmentFaults::EnvironmentFaults(World& world, const Plan& plan, Cluster& cluster)
@@ -202,7 +233,7 @@ void EnvironmentFaults::rot_one(Machine& machine, uint32_t node, Rng& rng,
   rotten_twins_ = rotten_twins_ || path.find('/') == std::string::npos;
   if (!disk.flip_bit(path, offset, static_cast<unsigned>(rng.below(8)))) return;
   world_.counters().effective("rot");
-  world_.event(nullptr, "rot", node, offset, path);
+  world_.event(nullptr, "rot", machine.id().value(), offset, path);
   cluster_.damaged(node);
 }
 
@@ -267,42 +298,23 @@ void EnvironmentFaults::blow(const Fault& fault, int64_t for_ms) {
   });
 }
 
+// A site's faults also affect the links between the sites, but not those within the other.
 void EnvironmentFaults::apply_winds() {
-  world_.network().set_link_rule(
-      [winds = winds_](const Host& from, const Host& to, LinkModel model) {
-        const bool peers = !is_client(from) && !is_client(to);
-        for (const auto& [number, wind] : winds) {
-          switch (wind.kind) {
-            case FaultKind::kLatency:
-              model.latency_min += ms(wind.a);
-              model.latency_max += ms(wind.a);
-              break;
-            case FaultKind::kSlowLink:
-              if (slows(wind, from, to))
-                model.slowed_by = std::max<Duration>(model.slowed_by, ms(wind.d));
-              break;
-            case FaultKind::kReset:
-              model.reset_per_million = std::max(model.reset_per_million, wind.a);
-              break;
-            case FaultKind::kCorrupt:
-              // Not between clients and nodes, as only signed parts are protected there.
-              if (peers) model.corrupt_per_million = std::max(model.corrupt_per_million, wind.a);
-              break;
-            case FaultKind::kPartialIo:
-              model.partial_per_1024 = std::max(model.partial_per_1024, wind.a);
-              break;
-            case FaultKind::kClog:
-              if (from.tag != wind.a && to.tag != wind.a) break;
-              model.clogged = true;
-              model.bytes_per_second =
-                  std::min(model.bytes_per_second, static_cast<uint64_t>(wind.b) << 10);
-              break;
-            default:
-              break;
-          }
-        }
-        return model;
-      });
+  const uint32_t site = cluster_.site();
+  const auto rule = [site, winds = winds_](const Host& from, const Host& to, LinkModel model) {
+    const auto has_end_at = [&](uint32_t one) {
+      return is_of_site(from.tag, one) || is_of_site(to.tag, one);
+    };
+    const bool leaves = has_end_at(other_site(site));
+    if (leaves && !has_end_at(site)) return model;
+    for (const auto& [number, wind] : winds) {
+      // Only between the nodes of a cluster are all bytes protected.
+      if (wind.kind != FaultKind::kCorrupt || !(leaves || is_client(from) || is_client(to)))
+        apply_wind(wind, site, from, to, model);
+    }
+    return model;
+  };
+  world_.network().set_link_rule(rule, site);
 }
 
 void EnvironmentFaults::clear() {
@@ -310,7 +322,7 @@ void EnvironmentFaults::clear() {
   traps_.clear();
   winds_.clear();
   overlapping_.clear();
-  world_.network().set_link_rule(nullptr);
+  world_.network().set_link_rule(nullptr, cluster_.site());
   const bool clocks = plan_.has(FaultKind::kClock);
   clocks_corrected_ = clocks && clocks_.chance(1, 2);
   for (uint32_t n = 1; n <= cluster_.nodes(); ++n) {

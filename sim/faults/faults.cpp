@@ -35,11 +35,9 @@ void FaultDriver::schedule() {
   }
 }
 
-void FaultDriver::begin_holds(Holds::Listener listener) {
-  triggered_.begin_holds([this, tell = std::move(listener)](const Holds::Hold& hold) {
-    liveness_.held(hold);
-    tell(hold);
-  });
+void FaultDriver::held(const Holds::Hold& hold, HoldRule::Then then) {
+  liveness_.held(hold);
+  triggered_.held(hold, then);
 }
 
 SimNetwork::Hosts FaultDriver::members(uint32_t bits, bool in) const {
@@ -183,7 +181,7 @@ void FaultDriver::boot_in(uint32_t delay_ms, uint32_t node) {
 }
 
 void FaultDriver::end_partitions() {
-  world_.network().heal();
+  world_.network().heal_site(cluster_.site());
   if (std::exchange(one_way_, false) &&
       world_.counters().get("partition").effective > felt_before_) {
     world_.counters().effective("one_way");
@@ -218,14 +216,14 @@ void FaultDriver::heal(Cluster::Nodes core) {
     }
   }
   if (!cut_off.empty()) world_.network().partition(cut_off, others);
-  world_.keep_clients_from(cut_off);
+  if (cluster_.site() == 0) world_.keep_clients_from(cut_off);
   cluster_.boot_all(core);
 }
 
 void FaultDriver::bring_back() {
   outside_ = 0;
-  world_.network().heal();
-  world_.keep_clients_from({});
+  world_.network().heal_site(cluster_.site());
+  if (cluster_.site() == 0) world_.keep_clients_from({});
   cluster_.boot_all(cluster_.everybody());
 }
 

@@ -31,8 +31,8 @@ class FaultDriver {
   LivenessTracker& liveness() { return liveness_; }
   // Schedules all faults, counted from now.
   void schedule();
-  // Starts to hold fibers. `listener` is told of each.
-  void begin_holds(Holds::Listener listener);
+  // A fiber of this cluster is about to be held.
+  void held(const Holds::Hold& hold, HoldRule::Then then);
   // Ends lasting faults: partitions, weather, armed crashes. The core runs again; the other nodes
   // have no power, or are isolated, until bring_back().
   void heal(Cluster::Nodes core);
@@ -69,7 +69,7 @@ class FaultDriver {
   EnvironmentFaults environment_;
   DiskSwaps swaps_;
   NameFaults names_;
-  MessageHolds messages_{world_};
+  MessageHolds messages_{world_, cluster_.site()};
   SecretChange secret_{world_, cluster_};
   MembershipFaults membership_;
   DriveFaults drives_;

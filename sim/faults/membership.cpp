@@ -59,7 +59,8 @@ bool MembershipFaults::strike(const Fault& fault) {
 
 void MembershipFaults::end() {
   ended_ = true;
-  if (plan_.joiners == 0 && plan_.oracle == 0) return;
+  if (plan_.joiners == 0 && plan_.oracle == 0 && !plan_.has_site_clients() && cluster_.site() == 0)
+    return;
   // Joiners too: with `older_levels`, upgraded founders would rightly give them no replica.
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
     cluster_.upgrade(node);

@@ -8,14 +8,14 @@ namespace drumlin::sim {
 bool NameFaults::strike(const Fault& fault) {
   const bool valid = fault.a >= 1 && fault.a <= cluster_.nodes();
   const auto b = std::chrono::milliseconds(fault.b);
+  const std::string name = name_of_node(fault.a, cluster_.site());
   switch (fault.kind) {
     case FaultKind::kNameLost:
-      if (valid) world_.names().lose(name_of_node(fault.a), world_.now() + b, fault.c != 0);
+      if (valid) world_.names().lose(name, world_.now() + b, fault.c != 0);
       return true;
     case FaultKind::kNameSlow:
       if (valid) {
-        world_.names().slow_down(name_of_node(fault.a), b,
-                                 world_.now() + std::chrono::milliseconds(fault.c));
+        world_.names().slow_down(name, b, world_.now() + std::chrono::milliseconds(fault.c));
       }
       return true;
     case FaultKind::kMove:
@@ -51,8 +51,8 @@ void NameFaults::move(uint32_t node, Duration stale) {
   if (!machine.running()) {
     const std::string former = machine.ip();
     machine.move(/*refuses=*/fate_.chance(1, 2));
-    world_.names().keep_former(name_of_node(node), former, /*alone=*/fate_.chance(1, 2),
-                               world_.now() + stale);
+    world_.names().keep_former(name_of_node(node, cluster_.site()), former,
+                               /*alone=*/fate_.chance(1, 2), world_.now() + stale);
   }
   cluster_.boot(node);
 }

@@ -75,7 +75,7 @@ void DiskSwaps::plug_in(uint32_t node, FaultKind kind) {
     if (kind != FaultKind::kNewDisk) world_.counters().effective(name_of(kind));
     world_.event(nullptr, name_of(kind), node);
     cluster_.damaged(node);
-    cluster_.raft().swapped(machine.id());
+    cluster_.raft().swapped(NodeId(node));
     ordered_ = false;
     if (kind == FaultKind::kNewDisk) order_replacement(node, 0);
   }
@@ -89,7 +89,7 @@ void DiskSwaps::order_replacement(uint32_t node, uint32_t attempt) {
   world_.at(world_.now() + kAskAgain, [this, node, attempt] {
     if (cluster_.takes_part(node)) {
       world_.counters().effective("new_disk");
-      cluster_.raft().let_in(cluster_.machine(node).id());
+      cluster_.raft().let_in(NodeId(node));
       return;
     }
     if (attempt % kPatience == kPatience - 1) {
@@ -97,7 +97,7 @@ void DiskSwaps::order_replacement(uint32_t node, uint32_t attempt) {
       world_.at(world_.now() + std::chrono::milliseconds(1), [this, node] {
         if (cluster_.machine(node).running()) return;
         cluster_.insert_new_disk(node);
-        cluster_.raft().swapped(cluster_.machine(node).id());
+        cluster_.raft().swapped(NodeId(node));
         ordered_ = false;
         cluster_.boot(node);
       });

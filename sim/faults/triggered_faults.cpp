@@ -23,37 +23,19 @@ TriggeredFaults::TriggeredFaults(World& world, const Plan& plan, Cluster& cluste
       cluster_(cluster),
       strike_(std::move(strike)),
       minority_rng_(world.stream("friends")),
-      counts_(plan.aims.size()),
-      hold_strikes_(plan.holds.size()) {
-  if (plan.aims.empty() && plan.holds.empty()) return;
+      counts_(plan.aims.size()) {
   cluster.replica_events().listen([this](const ReplicaEvent& event) { on_event(event); });
   cluster.on_acknowledged([this](uint32_t node) {
     meet(node, [](const Aim& aim) { return aim.when == Moment::kAcknowledged; });
   });
 }
 
-void TriggeredFaults::begin_holds(Holds::Listener listener) {
-  std::vector<Holds::Rule> rules;
-  rules.reserve(plan_.holds.size());
-  for (const HoldRule& hold : plan_.holds) {
-    rules.push_back({hold.sites == "*" ? "" : hold.sites, hold.percent, hold.salt,
-                     std::chrono::milliseconds(hold.every_ms),
-                     std::chrono::milliseconds(hold.longest_ms)});
-  }
-  world_.holds().begin(std::move(rules),
-                       [this, tell = std::move(listener)](const Holds::Hold& hold) {
-                         tell(hold);
-                         on_hold(hold);
-                       });
-}
-
 // The fault ends before the hold, so a node that is to die does so with the fiber still at its
 // site.
-void TriggeredFaults::on_hold(const Holds::Hold& hold) {
+void TriggeredFaults::held(const Holds::Hold& hold, HoldRule::Then then) {
   using Then = HoldRule::Then;
   constexpr uint32_t kMaxStrikes = 6;  // of a rule: the cluster must get some work done
-  const Then then = plan_.holds[hold.rule].then;
-  if (then == Then::kNothing || ++hold_strikes_[hold.rule] > kMaxStrikes) return;
+  if (!active_ || then == Then::kNothing || ++hold_strikes_[hold.rule] > kMaxStrikes) return;
   Aim aim;
   aim.lasts_ms = static_cast<uint32_t>(to_ms(hold.length) * 7 / 8);
   if (then == Then::kCrash || then == Then::kPower) {

@@ -23,8 +23,9 @@ class TriggeredFaults {
 
   // Events trigger faults between begin() and end().
   void begin() { active_ = true; }
-  // Fibers are held from now until end(). `listener` is told of each.
-  void begin_holds(Holds::Listener listener);
+  // A fiber of this cluster is about to be held.
+  void held(const Holds::Hold& hold, HoldRule::Then then);
+  // Also releases all fibers that are held.
   void end();
 
  private:
@@ -38,7 +39,6 @@ class TriggeredFaults {
   void meet(uint32_t node, const std::function<bool(const Aim&)>& suits);
   bool leads(const ReplicaEvent& event) const;
   bool is_moment(const Aim& aim, const ReplicaEvent& event) const;
-  void on_hold(const Holds::Hold& hold);
   void fire(const Aim& aim, uint32_t node);
   void cut_off(const Aim& aim, uint32_t node);
   void reconnect();
@@ -50,8 +50,8 @@ class TriggeredFaults {
   Cluster& cluster_;
   const Strike strike_;
   Rng minority_rng_;
-  std::vector<Counts> counts_;          // in the order of Plan::aims
-  std::vector<uint32_t> hold_strikes_;  // in the order of Plan::holds
+  std::vector<Counts> counts_;               // in the order of Plan::aims
+  std::map<size_t, uint32_t> hold_strikes_;  // by rule
   uint32_t last_proposer_ = 1;
   std::map<GroupId, std::pair<Term, NodeId>> leaders_;
   bool active_ = false;

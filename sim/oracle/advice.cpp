@@ -25,6 +25,7 @@ std::optional<AdminCommand::Request> AdminCommand::request() const {
   const std::string& first = arguments.front();
   if (name == "drain" || name == "resume")
     return Request{"POST", "/v1/cluster/nodes/" + first + "/" + name};
+  if (name == "coding" && first == "off") return Request{"POST", "/v1/coding?scheme=off"};
   if (name == "remove") return Request{"DELETE", "/v1/cluster/nodes/" + first};
   if (name == "drive add") return Request{"POST", "/v1/drives?path=" + first + options};
   if (name == "drive remove") return Request{"DELETE", "/v1/drives?drive=" + first + options};

@@ -165,6 +165,11 @@ void AdvisedOperator::follow(ApiClient& client, uint32_t asked, const Condition&
   for (uint32_t node = 1; node <= plan_.nodes && condition.next.starts_with("check NTP"); ++node)
     cluster_.machine(node).set_clock(Duration(0), 0);
   adopt_if_advised(asked, condition.next);
+  // It has no further host to give, once all spare nodes have joined.
+  for (const AdminCommand& command : commands_in(condition.next)) {
+    if (condition.id == "host_shared" && may_end_ != nullptr && may_end_() && command.request())
+      run(client, asked, command);
+  }
   if (mentions(condition.next, "lost for good")) give_up_nodes(client, asked, condition.next);
   for (const NodeId id : condition.nodes) {
     const auto node = static_cast<uint32_t>(id.value());

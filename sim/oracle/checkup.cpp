@@ -213,6 +213,7 @@ class Examination {
     may("upgrade_pending", !cluster_.serves_all_features());
     may("clock_wrong", plan_.has(FaultKind::kClock));
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));
+    may("host_shared", plan_.has_hosts());
     const Machine& machine = cluster_.machine(node_);
     may("drive_not_used",
         machine.drives().ever_troubled() || plan_.oracle + plan_.final_repair > 0);

@@ -18,7 +18,8 @@ bool suits_drill(const Plan& plan, Drill drill) {
   return drill != Drill::kSecrets || (plan.nodes <= 4 && !plan.has(FaultKind::kChangeSecret));
 }
 
-// Root needs buckets of its own.
+}  // namespace
+
 void lift_bucket_limit(Plan& plan) {
   plan.buckets_per_user = 0;
   for (Op& op : plan.ops) {
@@ -26,8 +27,6 @@ void lift_bucket_limit(Plan& plan) {
       op.bucket = plan.buckets + (op.bucket - plan.buckets) % plan.churn_buckets();
   }
 }
-
-}  // namespace
 
 Drill drill_of(const Plan& plan) {
   if (plan.operator_steps > static_cast<uint32_t>(Drill::kTimers)) return Drill::kNone;

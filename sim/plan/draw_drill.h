@@ -26,4 +26,7 @@ Drill drill_of(const Plan& plan);
 // REQUIRES: all else is drawn.
 void draw_drill(Rng rng, const Scenario& scenario, Plan& plan);
 
+// For plans in which root needs buckets of its own.
+void lift_bucket_limit(Plan& plan);
+
 }  // namespace drumlin::sim

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/text.h"
 #include "placement/planner.h"
 
 namespace drumlin::sim {
@@ -24,6 +25,14 @@ size_t count_in(uint32_t set, const std::vector<NodeId>& voters) {
 
 bool wants(const Scenario& scenario, std::string_view family) {
   return ("," + scenario.faults + ",").find("," + std::string(family) + ",") != std::string::npos;
+}
+
+void leave_out(Scenario& scenario, std::initializer_list<std::string_view> families) {
+  std::string kept;
+  for (const std::string_view word : split(scenario.faults, ',')) {
+    if (!word.empty() && std::ranges::count(families, word) == 0) kept += std::string(word) + ",";
+  }
+  scenario.faults = std::move(kept);
 }
 
 void insert(Plan& plan, const Fault& fault) {

@@ -17,6 +17,7 @@ placement::ShardTable table_of(const Plan& plan);
 size_t count_in(uint32_t set, const std::vector<NodeId>& voters);
 // Whether the scenario's faults include this name.
 bool wants(const Scenario& scenario, std::string_view family);
+void leave_out(Scenario& scenario, std::initializer_list<std::string_view> families);
 // Adds a fault in the order of time.
 void insert(Plan& plan, const Fault& fault);
 

@@ -6,9 +6,11 @@
 #include "sim/plan/draw_drill.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/draw_history.h"
+#include "sim/plan/draw_hosts.h"
 #include "sim/plan/draw_membership.h"
 #include "sim/plan/draw_oracle.h"
 #include "sim/plan/draw_reactions.h"
+#include "sim/plan/draw_sites.h"
 #include "sim/plan/draw_uneven.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/rounds.h"
@@ -294,29 +296,23 @@ void draw_write_once(Rng rng, Plan& plan) {
   plan.write_once_percent = rng.chance(3, 4) ? 0 : static_cast<uint32_t>(rng.log_uniform(1, 90));
 }
 
-// Two clusters cost about as much as two other runs.
-uint32_t draw_site_schedules(Rng rng, const Scenario& scenario, uint32_t asked, uint32_t one_in) {
-  if (asked != Scenario::kDrawn) return asked;
-  return scenario == Scenario() && rng.chance(1, one_in) ? 1 : 0;
-}
+// What a cluster's plan may have, given the rest of its world.
+struct Allowed {
+  bool workloads = true;  // beside the S3 clients
+  bool drills = true;
+  bool memory = true;  // a key-value store in memory, which cannot take large bodies
+};
 
-}  // namespace
-
-Plan generate(uint64_t seed, const Scenario& given) {
-  const Rng root(seed);
+Plan draw_cluster(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) {
   Plan plan;
   plan.seed = seed;
-  plan.site_schedules = draw_site_schedules(root.stream("sites"), given, given.site_schedules, 5);
-  plan.remote_schedules =
-      draw_site_schedules(root.stream("remotes"), given, given.remote_schedules, 6);
-  plan.host_schedules = draw_site_schedules(root.stream("hosts"), given, given.host_schedules, 8);
-  if (given.ops == 0 && plan.cluster_schedules() > 0) return plan;
-  Scenario asked = given;
   const bool has_history = choose_history(root.stream("has history"), asked);
   const bool has_oracle = choose_oracle(root.stream("has oracle"), asked);
-  if (!has_oracle) choose_reactions(root.stream("has reactions"), asked);
-  const Theme theme = draw_theme(root.stream("theme"), asked);
-  const Workloads workloads = has_history ? Workloads() : draw_workloads(seed, theme, asked);
+  if (!has_oracle && allowed.workloads) choose_reactions(root.stream("has reactions"), asked);
+  const Theme wanted = draw_theme(root.stream("theme"), asked);
+  const Theme theme = wanted == Theme::kSpace && !allowed.memory ? Theme::kNone : wanted;
+  const Workloads workloads =
+      has_history || !allowed.workloads ? Workloads() : draw_workloads(seed, theme, asked);
   const Scenario scenario =
       with_focus(root.stream("aims"), with_theme(theme, with_workloads(workloads, theme, asked)));
   Rng rng = root.stream("plan");
@@ -391,13 +387,35 @@ Plan generate(uint64_t seed, const Scenario& given) {
   draw_aim_at_acknowledgements(root.stream("acknowledgements"), scenario, plan);
   draw_secret_change(root.stream("secret change"), scenario, plan);
   draw_rounds(root.stream("rounds"), plan);
-  draw_drill(root.stream("drill"), scenario, plan);
+  if (allowed.drills) draw_drill(root.stream("drill"), scenario, plan);
   draw_final_repair(root.stream("final repair"), scenario, plan);
   const bool loses_disks = has_history || plan.survivor != 0 || plan.has(FaultKind::kNewDisk) ||
                            plan.has(FaultKind::kReplace);
   if (loses_disks && plan.old_nodes == 0)
     plan.older_levels = root.stream("older levels").below(100) < scenario.older_levels ? 1 : 0;
   if (has_history) draw_history(root.stream("history"), scenario, plan);
+  return plan;
+}
+
+}  // namespace
+
+Plan generate(uint64_t seed, const Scenario& given) {
+  const Rng root(seed);
+  const bool is_default_mix = given == Scenario();
+  Scenario asked = given;
+  const bool has_hosts = choose_hosts(root.stream("has hosts"), is_default_mix, asked);
+  const SiteChoice sites = choose_sites(root.stream("has sites"), is_default_mix, asked);
+  Plan plan = draw_cluster(seed, root, asked,
+                           {.workloads = !sites.only_site_clients && given.ops != 0,
+                            .drills = !sites.any() && !has_hosts,
+                            .memory = !sites.any()});
+  if (has_hosts) draw_hosts(root.stream("hosts"), asked, plan);
+  if (sites.standby) {
+    const Rng own = root.stream("standby");
+    const Scenario scenario = scenario_of_standby(own.stream("scenario"), asked, plan);
+    plan.standby = {draw_cluster(seed, own, scenario, {.workloads = false, .drills = false})};
+  }
+  if (sites.any()) draw_sites(root.stream("sites"), sites, asked, plan);
   return plan;
 }
 

@@ -245,13 +245,14 @@ struct HoldRule {
   bool operator==(const HoldRule&) const = default;
 };
 
-// A node whose zone and data drives are not those of Plan::zones and Plan::drives.
+// A node with a host, or whose zone and data drives are not those of Plan::zones and Plan::drives.
 struct NodeSetup {
   uint32_t node = 1;
   uint32_t zone = 0;  // from 1; 0: as Plan::zones says
   uint32_t drives = 0;
   // The room of its first drive beyond the reserve; each further one has twice as much. 0: plenty.
   uint32_t drive_kib = 0;
+  uint32_t host = 0;  // from 1; 0: the node names none. Either all nodes have one, or none
   bool operator==(const NodeSetup&) const = default;
 };
 
@@ -378,17 +379,32 @@ struct Plan {
   std::vector<Fault> faults;
   std::vector<Aim> aims;
   std::vector<HoldRule> holds;
+  // At most one: a second cluster, site 1, with its own nodes, settings and faults. It has no
+  // clients of its own, and shares some settings with the first: see standby_of().
+  std::vector<Plan> standby;
+  uint32_t cut_ms = 1000;          // site.cut_ms
+  uint32_t feed_bytes = 0;         // site.feed_bytes; 0: its default
+  uint32_t link_ms = 1;            // latency between the sites, one way
+  uint32_t max_lag_ms = 0;         // the flags of `site follow`; 0: no limit
+  uint32_t copy_bytes_per_s = 0;   // the same
+  uint32_t remotes = 0;            // 1: see sim/sites/remotes/workload.h
+  uint32_t gaps = 0;               // 1: the remotes miss changes that they do not take at once
+  std::vector<std::string> steps;  // with the standby and the remotes: see site_steps.h
   // Schedules of single parts, played first (sim/rigs/rig.h): this many drawn from the seed for
   // Raft cores, and fewer for other parts, and the one with these commands for this part.
   uint32_t schedules = 0;
-  uint32_t site_schedules = 0;    // the same for two whole clusters (sim/sites/rig.h)
-  uint32_t remote_schedules = 0;  // the same, with remotes
-  uint32_t host_schedules = 0;    // the same for one cluster whose nodes share hosts
+  // Only in plans of earlier releases: so many drawn plans with a standby, with remotes and with
+  // hosts are run first (old_schedules.h).
+  uint32_t site_schedules = 0;
+  uint32_t remote_schedules = 0;
+  uint32_t host_schedules = 0;
   std::string rig;
   std::vector<std::string> schedule;
   bool operator==(const Plan&) const = default;
 
-  uint32_t cluster_schedules() const { return site_schedules + remote_schedules + host_schedules; }
+  // Whether the clients of sim/sites work. Without `ops` they are the only ones.
+  bool has_site_clients() const { return !standby.empty() || remotes != 0; }
+  bool has_hosts() const { return setup_of(1).host != 0; }
 
   // Buckets that come and go, numbered after the permanent ones. If the number per owner is
   // limited, there are more than an owner may have.
@@ -406,7 +422,7 @@ struct Plan {
 
   uint32_t founders() const { return nodes - joiners; }
   bool changes_members() const {
-    return joiners > 0 ||
+    return joiners > 0 || has_hosts() ||
            std::ranges::any_of(faults, [](const Fault& f) { return f.kind >= FaultKind::kJoin; });
   }
   // Whether it has data drives, or erasure coding.
@@ -454,10 +470,11 @@ struct Scenario {
   static constexpr uint32_t kDrawn = UINT32_MAX;
   uint32_t puts = kDrawn, gets = kDrawn, heads = kDrawn, deletes = kDrawn, listings = kDrawn,
            conditional = kDrawn, bucket_churn = kDrawn;
-  uint32_t schedules = 40;           // as in Plan
-  uint32_t site_schedules = kDrawn;  // the same; kDrawn: in some plans of the default mix
-  uint32_t remote_schedules = kDrawn;
-  uint32_t host_schedules = kDrawn;
+  uint32_t schedules = 40;  // as in Plan
+  // Percentages of the plans with these; kDrawn: some of the default mix, and none of any other.
+  uint32_t standbys = kDrawn;
+  uint32_t remotes = kDrawn;
+  uint32_t hosts = kDrawn;
   uint32_t ledger_steps = 0;  // in every plan; 0: in some
   uint32_t model_steps = 0;   // the same
   uint32_t tenant_steps = 0;  // the same
@@ -499,5 +516,8 @@ struct Scenario {
 };
 
 Plan generate(uint64_t seed, const Scenario& scenario);
+
+// The plan of site 1, with the settings that both sites must share. REQUIRES: there is one.
+Plan standby_of(const Plan& plan);
 
 }  // namespace drumlin::sim

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "sim/plan/draw_history.h"
+#include "sim/plan/draw_sites.h"
 
 namespace drumlin::sim {
 namespace {
@@ -140,11 +141,25 @@ bool sane(const HoldRule& hold) {
 bool has_sane_hardware(const Plan& plan) {
   const auto is_sane = [&plan](const NodeSetup& setup) {
     return setup.node >= 1 && setup.node <= plan.nodes && setup.drives <= kMaxDrives &&
-           (setup.drives == 0 || plan.drives > 0) && (setup.zone == 0 || plan.zones > 0);
+           (setup.drives == 0 || plan.drives > 0) && (setup.zone == 0 || plan.zones > 0) &&
+           (setup.host != 0) == plan.has_hosts();
   };
+  for (uint32_t node = 1; node <= plan.nodes && plan.has_hosts(); ++node) {
+    if (plan.setup_of(node).host == 0) return false;
+  }
   return plan.full_node <= plan.nodes && plan.fill_kib <= (1u << 20) &&
          (plan.fill_kib == 0 || plan.kv != KvEngine::kMemory) &&
          std::ranges::all_of(plan.setups, is_sane);
+}
+
+Status check_site_limits(const Plan& plan) {
+  const bool numbers = within(plan.cut_ms, 100, 10'000) && plan.link_ms <= 10'000 &&
+                       (plan.feed_bytes == 0 || plan.feed_bytes >= 4096) && plan.remotes <= 1 &&
+                       plan.gaps <= plan.remotes;
+  if (!numbers) return {Code::kInvalidArgument, "a number for sites or remotes is out of range"};
+  if (const std::string why = why_not_with_sites(plan); !why.empty())
+    return {Code::kInvalidArgument, why};
+  return plan.standby.empty() ? Status() : check_limits(standby_of(plan)).with_context("standby");
 }
 
 }  // namespace
@@ -206,7 +221,7 @@ Status check_limits(const Plan& plan) {
         "the fault {} at {} ms has a number out of range, or needs a setting such as \"oracle 1\"",
         word_of(fault.kind), fault.at_ms));
   }
-  return {};
+  return check_site_limits(plan);
 }
 
 }  // namespace drumlin::sim

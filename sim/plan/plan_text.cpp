@@ -6,8 +6,11 @@
 #include <charconv>
 #include <functional>
 
+#include "base/text/text.h"
+#include "sim/plan/old_schedules.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/plan_limits.h"
+#include "sim/plan/site_steps.h"
 
 namespace drumlin::sim {
 namespace {
@@ -225,15 +228,16 @@ bool parse_hold(const std::vector<std::string_view>& w, HoldRule& hold) {
 }
 
 bool parse_setup(const std::vector<std::string_view>& w, NodeSetup& setup) {
-  return w.size() == 5 && number(w[1], setup.node) && number(w[2], setup.zone) &&
-         number(w[3], setup.drives) && number(w[4], setup.drive_kib);
+  return w.size() >= 5 && w.size() <= 6 && number(w[1], setup.node) && number(w[2], setup.zone) &&
+         number(w[3], setup.drives) && number(w[4], setup.drive_kib) &&
+         (w.size() < 6 || number(w[5], setup.host));
 }
 
 struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 77> kPlanNumbers = {
+constexpr std::array<PlanNumber, 84> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -307,16 +311,48 @@ constexpr std::array<PlanNumber, 77> kPlanNumbers = {
      {"coding_age_ms", &Plan::coding_age_ms},
      {"fragment_check_ms", &Plan::fragment_check_ms},
      {"coding_kib", &Plan::coding_kib},
+     {"cut_ms", &Plan::cut_ms},
+     {"feed_bytes", &Plan::feed_bytes},
+     {"link_ms", &Plan::link_ms},
+     {"max_lag_ms", &Plan::max_lag_ms},
+     {"copy_bytes_per_s", &Plan::copy_bytes_per_s},
+     {"remotes", &Plan::remotes},
+     {"gaps", &Plan::gaps},
      {"schedules", &Plan::schedules},
      {"site_schedules", &Plan::site_schedules},
      {"remote_schedules", &Plan::remote_schedules},
      {"host_schedules", &Plan::host_schedules}}};
 
-// Parts of a node that play schedules alone.
+// Parts of a node that play schedules alone, and "sites", which old_schedules.h converts.
 bool is_rig(std::string_view word) {
   constexpr std::array<std::string_view, 7> kRigs = {"raft",         "permits", "log",  "bodies",
                                                      "transactions", "routers", "sites"};
   return std::find(kRigs.begin(), kRigs.end(), word) != kRigs.end();
+}
+
+// The others are shared with the first cluster, or concern clients or the end of a run.
+bool is_setting_of_standby(std::string_view word) {
+  constexpr std::string_view kOwn =
+      " nodes joiners zones setup drives fault aim kv sync compression segment_kib wal_segment_kib"
+      " wal_grow_kib wal_spares wal_queue_kib write_once_bytes write_once_percent log_cache_kib"
+      " append_kib inflight_messages kv_buffer_kib kv_cache_kib kv_flush_kib reserve_kib"
+      " inline_bytes chunk_bytes scrub_kib audit_ms balance_ms tight names dead_after_ms peer_tls"
+      " old_nodes coding_age_ms fragment_check_ms coding_kib oracle advice_ms ";
+  return kOwn.find(fmt::format(" {} ", word)) != std::string_view::npos;
+}
+
+// Without the settings that have their defaults, but never empty.
+std::string standby_lines(const Plan& standby) {
+  const std::string defaults = Plan().encode();
+  const std::string text = standby.encode();
+  std::string out;
+  for (const std::string_view line : split(text, '\n')) {
+    const std::string_view word = line.substr(0, line.find(' '));
+    const bool is_default = defaults.find(fmt::format("\n{}\n", line)) != std::string::npos;
+    if (word == "nodes" || (is_setting_of_standby(word) && !is_default))
+      out += fmt::format("standby {}\n", line);
+  }
+  return out;
 }
 
 bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
@@ -338,6 +374,14 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
     plan.history.push_back(fmt::format("{}", fmt::join(w.begin() + 1, w.end(), " ")));
     return true;
   }
+  if (w[0] == "step" && w.size() > 1) {
+    plan.steps.push_back(fmt::format("{}", fmt::join(w.begin() + 1, w.end(), " ")));
+    return SiteStep::parse(plan.steps.back()).has_value();
+  }
+  if (w[0] == "standby" && w.size() > 1) {
+    plan.standby.resize(1);
+    return is_setting_of_standby(w[1]) && parse_line({w.begin() + 1, w.end()}, plan.standby[0]);
+  }
   if (w.size() != 2) return false;
   if (w[0] == "seed") return number(w[1], plan.seed);
   if (w[0] == "kv") return value_of(engine_names(), w[1], plan.kv);
@@ -349,6 +393,10 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
 }
 
 std::string_view form_of(std::string_view first_word) {
+  if (first_word == "step") return ": sim/plan/site_steps.h lists the steps";
+  if (first_word == "standby")
+    return ": a standby takes only the settings and faults of a cluster, and has the first's "
+           "shards";
   if (first_word == "op")
     return ": write \"op client think_ms node what bucket key number encoding\"";
   return first_word == "fault" ? ": write \"fault at_ms what a b c\", with 0 for unused numbers"
@@ -370,9 +418,11 @@ std::string Plan::encode() const {
   for (const PlanNumber& n : kPlanNumbers)
     out += fmt::format("{} {}\n", n.name, this->*n.field);
   out += fmt::format("kv {}\nsync {}\n", name_of(engine_names(), kv), name_of(sync_names(), sync));
-  if (!setups.empty()) out += "# setup node zone drives drive_kib\n";
-  for (const NodeSetup& s : setups)
-    out += fmt::format("setup {} {} {} {}\n", s.node, s.zone, s.drives, s.drive_kib);
+  if (!setups.empty()) out += "# setup node zone drives drive_kib [host]\n";
+  for (const NodeSetup& s : setups) {
+    out += fmt::format("setup {} {} {} {}", s.node, s.zone, s.drives, s.drive_kib);
+    out += s.host == 0 ? "\n" : fmt::format(" {}\n", s.host);
+  }
   out += "# op client think_ms node what bucket key number encoding\n";
   for (const Op& op : ops) {
     out += fmt::format("op {} {} {} {} {} {} {} {}\n", op.client, op.think_ms, op.node,
@@ -398,9 +448,26 @@ std::string Plan::encode() const {
   }
   for (const std::string& step : history)
     out += fmt::format("history {}\n", step);
+  for (const Plan& second : standby)
+    out += standby_lines(second);
+  for (const std::string& step : steps)
+    out += fmt::format("step {}\n", step);
   if (!schedule.empty()) out += fmt::format("# {} command\n", rig);
   for (const std::string& command : schedule)
     out += fmt::format("{} {}\n", rig, command);
+  return out;
+}
+
+Plan standby_of(const Plan& plan) {
+  Plan out = plan.standby.at(0);
+  for (const auto field :
+       {&Plan::shards, &Plan::duration_ms, &Plan::clients, &Plan::reactors, &Plan::buggify,
+        &Plan::encrypted, &Plan::listed_milliseconds, &Plan::older_levels, &Plan::cut_ms,
+        &Plan::feed_bytes, &Plan::remotes, &Plan::gaps, &Plan::ledger_steps}) {
+    out.*field = plan.*field;
+  }
+  out.seed = plan.seed;
+  out.core = (1U << std::min(out.nodes, 31U)) - 1;
   return out;
 }
 
@@ -434,6 +501,9 @@ Result<Plan> Plan::decode(std::string_view text) {
     }
   }
   if (!headed) return Status(Code::kInvalidArgument, "the plan is empty");
+  if (plan.rig == "sites") {
+    DRUMLIN_ASSIGN(plan, convert_old_schedule(plan));
+  }
   DRUMLIN_TRY(check_limits(plan));
   return plan;
 }
@@ -476,9 +546,9 @@ Status Scenario::set(std::string_view key, std::string_view value) {
        {"bucket_churn", &bucket_churn},
        {"bursts", &bursts},
        {"schedules", &schedules},
-       {"site_schedules", &site_schedules},
-       {"remote_schedules", &remote_schedules},
-       {"host_schedules", &host_schedules},
+       {"standbys", &standbys},
+       {"remotes", &remotes},
+       {"hosts", &hosts},
        {"ledger_steps", &ledger_steps},
        {"model_steps", &model_steps},
        {"tenant_steps", &tenant_steps},
@@ -495,6 +565,15 @@ Status Scenario::set(std::string_view key, std::string_view value) {
   for (const auto& [name, field] : numbers) {
     if (key != name) continue;
     return number(value, *field) ? Status() : bad("not a number");
+  }
+  // The names of earlier releases, which counted separate schedules.
+  for (const auto& [name, field] : {std::pair("site_schedules", &standbys),
+                                    {"remote_schedules", &remotes},
+                                    {"host_schedules", &hosts}}) {
+    if (key != name) continue;
+    if (!number(value, *field)) return bad("not a number");
+    *field = *field == 0 ? 0 : 100;
+    return {};
   }
   if (key == "edge_plans")
     return number(value, edge_plans) && edge_plans <= 100 ? Status() : bad("not a percentage");
@@ -541,10 +620,9 @@ Status Scenario::check() const {
       duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
       (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
       (histories <= 100 || histories == kDrawn) && older_levels <= 100 && schedules <= 1'000'000 &&
-      (site_schedules <= 1000 || site_schedules == kDrawn) &&
-      (remote_schedules <= 1000 || remote_schedules == kDrawn) &&
-      (host_schedules <= 1000 || host_schedules == kDrawn) && (names <= 1 || names == kDrawn) &&
-      puts != 0 && users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
+      (standbys <= 100 || standbys == kDrawn) && (remotes <= 100 || remotes == kDrawn) &&
+      (hosts <= 100 || hosts == kDrawn) && (names <= 1 || names == kDrawn) && puts != 0 &&
+      users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
       (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
       (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);
   return ok ? Status() : Status(Code::kInvalidArgument, "a number of the scenario is out of range");

@@ -12,6 +12,7 @@
 //             key be readable within kHealLimit, or it is a liveness violation. Without a budget no
 //             progress is required
 //   judge     the checks that need the whole history
+//   sites     the steps with a standby or remotes that are left: see sim/plan/site_steps.h
 #pragma once
 
 #include <cstdint>
@@ -56,9 +57,10 @@ struct Report {
 };
 
 struct RunOptions {
-  Trace::Options trace;
-  observe::LogSink log;                 // receives the nodes' logs; may be null
+  Trace::Options trace = {};
+  observe::LogSink log = {};            // receives the nodes' logs; may be null
   RunObserver* run_observer = nullptr;  // follows the run; may be null
+  uint32_t observed_site = 0;           // whose nodes and faults it is told of
   Meter* meter = nullptr;               // of sim/runtime/world.h; may be null
 };
 

@@ -12,8 +12,6 @@
 #include "sim/rigs/shards/rig.h"
 #include "sim/rigs/txn/rig.h"
 #include "sim/rigs/wal/rig.h"
-#include "sim/sites/hosts/rig.h"
-#include "sim/sites/rig.h"
 
 namespace drumlin::sim {
 namespace {
@@ -80,24 +78,7 @@ std::optional<Failure> play(const Use& use, const Plan& plan, const RunOptions& 
   return raft::sim::play(plan.schedule, totals, {listener, begins});
 }
 
-// A failing schedule is not shrunk, as each attempt would take a second. `shown`: the run is only
-// this, so that its log is wanted.
-std::optional<Report> play_with_sites(const Plan& plan, const Schedule& schedule,
-                                      const RunOptions& options, bool shown, Report& totals) {
-  const auto play_clusters = schedule.front().starts_with(kHostsCommand) ? play_hosts : play_sites;
-  const SitesRun run = play_clusters(schedule, shown ? listener_of(options) : ScheduleListener(),
-                                     shown ? options.log : observe::LogSink(), options.meter);
-  totals.evaluations[std::string(kSitesRig)] += run.checks;
-  totals.trace_hash ^= run.trace_hash;
-  totals.events += run.events;
-  for (const auto& [name, count] : run.probes)
-    totals.probes[name] += count;
-  if (!run.failure) return std::nullopt;
-  return report_of(plan, kSitesRig, kSitesRig, schedule, *run.failure);
-}
-
 std::optional<Report> play_own(const Plan& plan, const RunOptions& options, Report& totals) {
-  if (plan.rig == kSitesRig) return play_with_sites(plan, plan.schedule, options, true, totals);
   const auto use = std::find_if(kUses.begin(), kUses.end(),
                                 [&](const Use& one) { return one.rig->name == plan.rig; });
   DRUMLIN_CHECK(use != kUses.end());
@@ -106,7 +87,7 @@ std::optional<Report> play_own(const Plan& plan, const RunOptions& options, Repo
   return report_of(plan, *use, plan.schedule);
 }
 
-std::optional<Report> play_drawn(const Plan& plan, const RunOptions& options, Report& totals) {
+std::optional<Report> play_drawn(const Plan& plan, Report& totals) {
   const Rng root = Rng(plan.seed).stream("schedules");
   for (const Use& use : kUses) {
     uint64_t& count = totals.evaluations[std::string(use.subject)];
@@ -115,14 +96,6 @@ std::optional<Report> play_drawn(const Plan& plan, const RunOptions& options, Re
       const Schedule schedule = use.rig->draw(root.stream(use.rig->name).stream(std::to_string(i)));
       if (player(schedule, count)) return report_of(plan, use, shrink(*use.rig, schedule));
     }
-  }
-  const bool shown = plan.ops.empty() && options.run_observer == nullptr;
-  for (uint32_t i = 0; i < plan.cluster_schedules(); ++i) {
-    const Rng rng = root.stream(kSitesRig).stream(std::to_string(i));
-    const Schedule schedule = i < plan.site_schedules + plan.remote_schedules
-                                  ? draw_sites_schedule(rng, i >= plan.site_schedules)
-                                  : draw_hosts_schedule(rng);
-    if (auto failure = play_with_sites(plan, schedule, options, shown, totals)) return failure;
   }
   return std::nullopt;
 }
@@ -138,7 +111,7 @@ Report play_schedules(const Plan& plan, const RunOptions& options) {
     return no_report(plan.seed, RunOutcome::kInconclusive, "not a schedule", error.what());
   }
   if (failure && options.run_observer != nullptr) options.run_observer->on_violation();
-  if (!failure) failure = play_drawn(plan, options, totals);
+  if (!failure) failure = play_drawn(plan, totals);
   return failure.value_or(std::move(totals));
 }
 

@@ -51,7 +51,7 @@ uint64_t SimChaos::draw(std::string_view point, uint64_t low, uint64_t high) {
 }
 
 Duration SimChaos::delay_of(NodeId sender, MessageKind kind) {
-  return world_.chaos().delay_of(sender, kind);
+  return world_.chaos().delay_of(site_of_machine(machine_), sender, kind);
 }
 
 void SimChaos::probe(std::string_view name) {

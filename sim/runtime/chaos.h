@@ -2,16 +2,19 @@
 // a point is active, and how often it takes effect; the process decides when.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/rng.h"
 #include "runtime/message_chaos.h"
 #include "sim/runtime/faults.h"
+#include "sim/runtime/sites.h"
 
 namespace drumlin::sim {
 
@@ -32,17 +35,18 @@ class ChaosTable {
   const std::map<std::string, uint64_t, std::less<>>& probes() const { return probes_; }
   // Called with each probe that a process reaches, and the number of its machine.
   using Listener = std::function<void(uint32_t machine, std::string_view probe)>;
-  void listen(Listener listener) { listener_ = std::move(listener); }
+  void listen(Listener listener) { listeners_.push_back(std::move(listener)); }
   void reached_by(uint32_t machine, std::string_view probe) {
     reached(probe);
-    if (listener_) listener_(machine, probe);
+    for (const Listener& listener : listeners_)
+      listener(machine, probe);
   }
 
-  // Decides the delays of messages between nodes; null: there are none.
+  // Decides the delays of messages between the nodes of a site; null: there are none.
   using Delays = std::function<Duration(NodeId sender, MessageKind kind)>;
-  void set_delays(Delays delays) { delays_ = std::move(delays); }
-  Duration delay_of(NodeId sender, MessageKind kind) const {
-    return delays_ ? delays_(sender, kind) : Duration(0);
+  void set_delays(Delays delays, uint32_t site = 0) { delays_.at(site) = std::move(delays); }
+  Duration delay_of(uint32_t site, NodeId sender, MessageKind kind) const {
+    return delays_.at(site) ? delays_.at(site)(sender, kind) : Duration(0);
   }
 
  private:
@@ -55,8 +59,8 @@ class ChaosTable {
   uint32_t percent_ = 0;
   std::map<std::string, Point, std::less<>> points_;
   std::map<std::string, uint64_t, std::less<>> probes_;
-  Listener listener_;
-  Delays delays_;
+  std::vector<Listener> listeners_;
+  std::array<Delays, kSites> delays_;
 };
 
 class SimChaos final : public MessageChaos {

@@ -7,6 +7,7 @@
 #include "sim/runtime/connection.h"
 #include "sim/runtime/net_stack.h"
 #include "sim/runtime/process.h"
+#include "sim/runtime/sites.h"
 #include "sim/runtime/world.h"
 
 namespace drumlin::sim {
@@ -96,12 +97,23 @@ void SimNetwork::unblock(const Hosts& from, const Hosts& to) {
 
 void SimNetwork::heal() {
   world_.event(nullptr, "net.heal", blocks_);
-  for (auto& row : links_) {
-    for (auto& link : row) {
-      if (link != nullptr) link->blocked_by.clear();
+  heal_links([](const Host& /*host*/) { return true; });
+}
+
+void SimNetwork::heal_site(uint32_t site) {
+  world_.event(nullptr, "net.heal", blocks_, site);
+  heal_links([site](const Host& host) { return !is_of_site(host.tag, other_site(site)); });
+}
+
+void SimNetwork::heal_links(const std::function<bool(const Host&)>& may_end_at) {
+  for (size_t from = 0; from < links_.size(); ++from) {
+    for (size_t to = 0; to < links_[from].size(); ++to) {
+      Link* const link = links_[from][to].get();
+      if (link == nullptr || !may_end_at(*hosts_[from]) || !may_end_at(*hosts_[to])) continue;
+      blocks_ -= link->blocked_by.size();
+      link->blocked_by.clear();
     }
   }
-  blocks_ = 0;
   release_held();
 }
 
@@ -171,11 +183,15 @@ void SimNetwork::set_all_links(const LinkModel& model) {
 
 LinkModel SimNetwork::model_for(const Host& from, const Host& to) const {
   if (&from == &to) return loopback(model_.link);
-  return rule_ ? rule_(from, to, model_.link) : model_.link;
+  LinkModel model = model_.link;
+  for (const auto& [owner, rule] : rules_) {
+    if (rule) model = rule(from, to, model);
+  }
+  return model;
 }
 
-void SimNetwork::set_link_rule(LinkRule rule) {
-  rule_ = std::move(rule);
+void SimNetwork::set_link_rule(LinkRule rule, uint32_t owner) {
+  rules_[owner] = std::move(rule);
   for (size_t from = 0; from < links_.size(); ++from) {
     for (size_t to = 0; to < links_[from].size(); ++to) {
       if (links_[from][to] == nullptr) continue;

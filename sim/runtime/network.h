@@ -69,6 +69,8 @@ class SimNetwork {
   void partition(const Hosts& one, const Hosts& other);
   void unblock(const Hosts& from, const Hosts& to);  // undoes one block() of each pair
   void heal();                                       // undoes all calls
+  // Undoes them, except for links with a machine of the other site (sites.h).
+  void heal_site(uint32_t site);
   bool blocked(const Host& from, const Host& to) const;
   // Whether packets pass as on a link without faults. Short reads and writes do not count.
   bool sound(const Host& from, const Host& to) const;
@@ -78,9 +80,10 @@ class SimNetwork {
   // Applies to existing and new connections.
   void set_link(const std::string& from, const std::string& to, const LinkModel& model);
   void set_all_links(const LinkModel& model);
-  // Sets all links by a rule for two hosts; `model` is the initial model of the link.
+  // Sets all links by a rule for two hosts. Each owner has one rule. The first rule gets the
+  // link's initial model, and each further one the result of the one before.
   using LinkRule = std::function<LinkModel(const Host& from, const Host& to, LinkModel model)>;
-  void set_link_rule(LinkRule rule);
+  void set_link_rule(LinkRule rule, uint32_t owner = 0);
   // Makes every connection between the two sets silent: nothing passes, and neither end gets an
   // error, as with a middlebox that has forgotten a connection. Returns their number.
   size_t vanish(const Hosts& one, const Hosts& other);
@@ -135,12 +138,13 @@ class SimNetwork {
   Host& must_find(const std::string& ip) const;
   void set_model(const Host& from, const Host& to, Link& link, const LinkModel& model);
   void release_held();
+  void heal_links(const std::function<bool(const Host&)>& may_end_at);
 
   LinkModel model_for(const Host& from, const Host& to) const;
 
   World& world_;
   NetworkModel model_;
-  LinkRule rule_;
+  std::map<uint32_t, LinkRule> rules_;  // by owner
   std::vector<std::unique_ptr<Host>> hosts_;
   std::map<std::string, Host*, std::less<>> by_ip_;
   std::vector<std::vector<std::unique_ptr<Link>>> links_;  // [from][to], created on first use

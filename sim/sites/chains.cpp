@@ -44,8 +44,9 @@ std::string unquoted(std::string etag) {
 }  // namespace
 
 void ChainClients::prepare(SiteClient& client) {
-  for (const char* target : {"/v1/kv/chains", "/v1/kv/bank", "/v1/s3/plain", "/v1/s3/versioned"})
+  for (const char* target : {"/v1/kv/chains", "/v1/kv/sums", "/v1/s3/plain", "/v1/s3/versioned"})
     client.insist(0, "PUT", target);
+  client.insist(0, "PUT", fmt::format("/v1/kv/{}", kMarksNamespace));
   client.insist(0, "PUT", "/v1/s3/versioned?versioning",
                 "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
 }
@@ -121,11 +122,11 @@ void ChainClients::transfer(SiteClient& client) const {
     writes.push_back(json::object{{"key", fmt::format("a{}", (first + i) % kSiteAccounts)},
                                   {"add", i == 0 ? -amount * shares : amount}});
   }
-  json::object request{{"namespace", "bank"}, {"writes", std::move(writes)}};
+  json::object request{{"namespace", "sums"}, {"writes", std::move(writes)}};
   // A named transaction commits by a decision, and not in one round.
   if (client.rng.chance(1, 3)) request["name"] = std::to_string(client.rng.next());
   // Some go to the site that must refuse them.
-  const bool strays = client.rng.chance(1, 10);
+  const bool strays = pair_.sites() > 1 && client.rng.chance(1, 10);
   const uint32_t site = strays ? other_site(roles_.primary) : roles_.primary;
   const uint64_t tenure = roles_.tenure.at(site);
   const bool refuses = pair_.world().now() >= roles_.read_only_since.at(site);
@@ -141,9 +142,9 @@ void ChainClients::read_accounts(SiteClient& client, uint32_t site) {
   const bool had_data = roles_.has_data.at(site);
   const bool lists = client.rng.chance(1, 2);
   const SiteClient::Answer answer =
-      lists ? client.ask(site, "GET", "/v1/kv/bank?values=true")
+      lists ? client.ask(site, "GET", "/v1/kv/sums?values=true")
             : client.ask(site, "POST", "/v1/transactions",
-                         json::serialize(json::object{{"namespace", "bank"}, {"reads", reads}}));
+                         json::serialize(json::object{{"namespace", "sums"}, {"reads", reads}}));
   // Only at a standby is a plain list of one moment.
   if (!shows_data(answer, site, had_data) || (lists && !answer.as_of())) return;
   int64_t sum = 0;

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "base/hash/digest.h"
+#include "sim/check/quiescence_checker.h"
 #include "sim/rigs/rig.h"
 #include "sim/workload/s3_client.h"
 
@@ -138,14 +139,14 @@ class Changes {
     if (rng_.chance(1, 2)) ask("PUT", bucket);
   }
   void change_value() {
-    const std::string key = fmt::format("/v1/kv/values/v{}", rng_.below(40));
+    const std::string key = fmt::format("/v1/kv/churn/v{}", rng_.below(40));
     const uint64_t kind = rng_.below(8);
-    if (kind == 0) ask("DELETE", "/v1/kv/values?prefix=v1");
+    if (kind == 0) ask("DELETE", "/v1/kv/churn?prefix=v1");
     if (kind == 1 || kind == 2) ask("DELETE", key);
     if (kind == 3) ask("PATCH", key + "?ttl=1h");
     if (kind < 4) return;
     if (ask("PUT", kind == 4 ? key + "?ttl=700ms" : key, std::to_string(rng_.next())).status == 404)
-      ask("PUT", "/v1/kv/values");
+      ask("PUT", "/v1/kv/churn");
   }
   void change_user() {
     const std::string name = fmt::format("u{}", rng_.below(3));
@@ -164,14 +165,14 @@ class Changes {
   }
   void consume() {
     const std::string bucket = fmt::format("?bucket=churn{}", rng_.below(kChurnBuckets));
-    const std::string pulled =
-        ask("POST", "/v1/consumers/group/pull" + bucket + "&format=json").body;
+    const std::string group = fmt::format("/v1/consumers/{}", kIdleConsumer);
+    const std::string pulled = ask("POST", group + "/pull" + bucket + "&format=json").body;
     if (!pulled.starts_with('{')) return;
     const boost::json::object page = boost::json::parse(pulled).as_object();
     if (const boost::json::value* const receipt = page.if_contains("receipt")) {
-      ask("POST", "/v1/consumers/group/ack" + bucket + "&receipt=" + receipt->as_string().c_str());
+      ask("POST", group + "/ack" + bucket + "&receipt=" + receipt->as_string().c_str());
     } else {
-      ask("PUT", "/v1/consumers/group" + bucket);
+      ask("PUT", group + bucket);
     }
   }
 
@@ -203,15 +204,27 @@ std::string describe_answer(const SiteClient::Answer& answer, bool is_object) {
   if (!answer.ok()) return std::to_string(answer.status);
   if (!is_object) return answer.body;
   std::string out = fmt::format("{:016x}", xxh3(answer.body));
-  for (const char* name : {"ETag", "Last-Modified", "x-amz-meta-color", "x-amz-tagging-count",
-                           "x-amz-server-side-encryption", "x-amz-expiration"})
+  for (const char* name :
+       {"ETag", "Last-Modified", "x-amz-meta-color", "x-amz-tagging-count",
+        "x-amz-server-side-encryption", "x-amz-expiration", "x-amz-object-lock-mode",
+        "x-amz-object-lock-retain-until-date", "x-amz-object-lock-legal-hold", "Content-Type"})
     out += " " + answer.header(name);
+  return out;
+}
+
+// Nothing if the request was refused.
+std::vector<std::string> names_in(const std::string& answer, std::string_view list) {
+  const boost::json::object all = boost::json::parse(answer).as_object();
+  std::vector<std::string> out;
+  if (!all.contains(list)) return out;
+  for (const boost::json::value& each : all.at(list).as_array())
+    out.emplace_back(each.at("name").as_string());
   return out;
 }
 
 }  // namespace
 
-void change_something(SiteClient& client, uint32_t site) {
+void change_something(SiteClient& client, uint32_t site, bool may_change_users) {
   static constexpr std::array kChanges = {&Changes::put,
                                           &Changes::remove,
                                           &Changes::remove_version,
@@ -230,7 +243,8 @@ void change_something(SiteClient& client, uint32_t site) {
   static constexpr std::array<uint32_t, kChanges.size()> kWeights = {24, 8, 6, 5,  4, 6, 6, 5,
                                                                      3,  1, 2, 16, 5, 3, 4};
   Changes changes(client, site);
-  (changes.*kChanges.at(draw_weighted(client.rng, kWeights)))();
+  const auto change = kChanges.at(draw_weighted(client.rng, kWeights));
+  if (change != &Changes::change_user || may_change_users) (changes.*change)();
 }
 
 void check_some_object(SiteClient& client, uint32_t site, Verdict& verdict) {
@@ -248,10 +262,12 @@ void check_some_object(SiteClient& client, uint32_t site, Verdict& verdict) {
 }
 
 void stop_changes(SiteClient& client, uint32_t site) {
-  for (uint32_t number = 0; number < kChurnBuckets; ++number) {
-    const std::string bucket = fmt::format("/v1/s3/churn{}", number);
-    client.insist(site, "DELETE", bucket + "?lifecycle");
-    const std::string listing = client.insist(site, "GET", bucket + "?uploads").body;
+  for (const std::string& name :
+       names_in(client.insist(site, "GET", "/v1/buckets").body, "buckets")) {
+    const std::string bucket = "/v1/s3/" + name;
+    if (name.starts_with("churn")) client.insist(site, "DELETE", bucket + "?lifecycle");
+    const std::string listing =
+        client.insist(site, "GET", bucket + "?uploads&encoding-type=url").body;
     for (const std::string& upload : targets_in(listing, "Upload", "UploadId", "uploadId"))
       client.insist(site, "DELETE", bucket + upload);
   }
@@ -264,19 +280,19 @@ std::vector<std::string> describe_site(SiteClient& client, uint32_t site) {
     out.push_back(target + ": " + describe_answer(answer, is_object));
     return answer.body;
   };
-  for (const std::string& name : xml_elements(add("/v1/s3/"), "Name")) {
+  for (const std::string& name : names_in(add("/v1/buckets"), "buckets")) {
     const std::string bucket = "/v1/s3/" + name;
-    add(bucket + "?versioning");
-    add(bucket + "?tagging");
-    add("/v1/search?bucket=" + name + "&order=color");
-    const auto versions =
-        targets_in(add(bucket + "?versions"), "Version", "VersionId", "versionId");
-    for (const std::string& version : versions)
+    for (const char* setting : {"versioning", "tagging", "object-lock", "policy", "lifecycle"})
+      add(fmt::format("{}?{}", bucket, setting));
+    if (name.starts_with("churn")) add("/v1/search?bucket=" + name + "&order=color");
+    const std::string listing = add(bucket + "?versions&encoding-type=url");
+    for (const std::string& version : targets_in(listing, "Version", "VersionId", "versionId"))
       add(bucket + version, /*is_object=*/true);
   }
-  for (const char* name : {"chains", "bank", "values"})
-    add(fmt::format("/v1/kv/{}?values=true", name));
-  for (const char* target : {"/v1/kv", "/v1/users", "/v1/buckets"})
+  for (const std::string& name : names_in(add("/v1/kv"), "namespaces")) {
+    if (name != kMarksNamespace) add(fmt::format("/v1/kv/{}?values=true", name));
+  }
+  for (const char* target : {"/v1/users", "/v1/policies", "/v1/tenants"})
     add(target);
   return out;
 }

@@ -1,4 +1,4 @@
-// A client that uses many features without a model, and a description of all that it can leave
+// A client that uses many features without a model, and a description of all that clients have left
 // behind. Two sites with the same description are equal.
 #pragma once
 
@@ -11,7 +11,7 @@
 namespace drumlin::sim {
 
 // All yield. Makes one random change at the site; it may fail.
-void change_something(SiteClient& client, uint32_t site);
+void change_something(SiteClient& client, uint32_t site, bool may_change_users);
 // Reads a random object, whose content must match its ETag.
 void check_some_object(SiteClient& client, uint32_t site, Verdict& verdict);
 // Ends what would go on changing the site, or keep its parts: lifecycle rules and uploads.

@@ -1,13 +1,12 @@
 #include "sim/sites/client.h"
 
-#include <fmt/format.h>
-
 #include <boost/json.hpp>
 #include <utility>
 
 #include "auth/basic.h"
 #include "base/text/utc.h"
 #include "sim/workload/api_client.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -38,7 +37,7 @@ void SiteClient::spawn(SitePair& pair, const std::string& name,
 SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
                                    const std::string& target, std::string_view body,
                                    const http::Headers& headers) {
-  const Endpoint node = pair_.api({site, static_cast<uint32_t>(rng.between(1, pair_.nodes(site)))});
+  const Endpoint node = pair_.api({site, pair_.any_member(site, rng)});
   auto& connection = connections_[node];
   if (connection == nullptr) {
     connection = std::make_unique<http::Client>(runtime_, node,
@@ -52,11 +51,10 @@ SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
   const Duration time = target.starts_with("/v1/site/") ? kSiteAnswerTime : kDataAnswerTime;
   auto response =
       connection->request(head, body, after(runtime_.clock(), time), kMaxSiteAnswerBytes);
+  pair_.count(response.ok() ? response->head.status : 0);
   if (!response.ok()) return {};
-  if (response->head.status == 500 && !response->head.headers.has("x-drumlin-outcome")) {
-    pair_.verdict().safety("internal_error", fmt::format("{} {} at {} was answered with {}", method,
-                                                         target, node.host, response->body));
-  }
+  check_internal_error(pair_.cluster(site), response->head.status, response->head.headers,
+                       response->body);
   // Such an answer is judged as that of a primary: it has all that this site has acknowledged.
   const auto moment = parse_rfc3339(response->head.headers.get("x-drumlin-as-of"));
   if (moment && pair_.was_fenced_at(site, *moment))

@@ -14,6 +14,9 @@
 
 namespace drumlin::sim {
 
+// Its keys only show how far the standby has come, so sites are not compared by it.
+inline constexpr std::string_view kMarksNamespace = "marks";
+
 // What the operator knows of the sites, and tells the clients.
 struct SiteRoles {
   uint32_t primary = 0;
@@ -46,7 +49,7 @@ class SiteClient {
   SiteClient(SitePair& pair, Runtime& runtime, Rng numbers)
       : rng(numbers), pair_(pair), runtime_(runtime) {}
 
-  // Asks a random node of the site. An internal error is a violation. Yields.
+  // Asks a random node of the site. An internal error is a violation, unless a disk is damaged. Yields.
   Answer ask(uint32_t site, std::string_view method, const std::string& target,
              std::string_view body = {}, const http::Headers& headers = {});
   // Repeats the request until the answer is definite.

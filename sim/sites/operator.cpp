@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "base/text/utc.h"
+#include "base/text/text.h"
 
 namespace drumlin::sim {
 namespace {
@@ -12,6 +12,13 @@ namespace {
 std::string text_at(const boost::json::object& object, std::string_view name) {
   const boost::json::value* const found = object.if_contains(name);
   return found == nullptr ? "" : std::string(found->as_string());
+}
+
+// Of a value; 0 if the request has failed.
+uint64_t version_in(const SiteClient::Answer& answer) {
+  std::string tag = answer.ok() ? answer.header("ETag") : "0";
+  std::erase(tag, '"');
+  return parse_unsigned(tag).value();
 }
 
 }  // namespace
@@ -31,7 +38,7 @@ std::optional<SiteOperator::View> SiteOperator::status(SiteClient& client, uint3
   // A primary says that the other site takes no writes, unless it is still fencing that.
   const uint32_t other = other_site(site);
   const bool alone =
-      view.step.empty() || (view.step == "fencing" && options_.max_lag != Duration(0) && limited_);
+      view.step.empty() || (view.step == "fencing" && pair_.plan().max_lag_ms != 0 && limited_);
   if (alone && tenures == roles_.tenure && changing_.at(other) == 0 &&
       roles_.read_only_since.at(other) == kNever) {
     roles_.read_only_since.at(other) = pair_.world().now();
@@ -53,9 +60,9 @@ void SiteOperator::begin_tenure(uint32_t site) {
 
 void SiteOperator::follow(SiteClient& client, uint32_t site, bool discards) {
   std::string target =
-      fmt::format("/v1/site/follow?plain-http&bytes-per-s={}", options_.bytes_per_s);
+      fmt::format("/v1/site/follow?plain-http&bytes-per-s={}", pair_.plan().copy_bytes_per_s);
   for (const uint32_t each : {0U, 1U}) {
-    for (uint32_t node = 1; node <= pair_.options().founders.at(each); ++node) {
+    for (uint32_t node = 1; node <= pair_.nodes(each); ++node) {
       target += fmt::format("&{}=http://{}", each == site ? "own-url" : "url",
                             pair_.api({each, node}).to_string());
     }
@@ -63,7 +70,7 @@ void SiteOperator::follow(SiteClient& client, uint32_t site, bool discards) {
   if (discards) target += "&discard-lost";
   begin_tenure(site);
   const auto answer =
-      client.ask(site, "POST", fmt::format("{}&max-lag={}ms", target, options_.max_lag / 1ms));
+      client.ask(site, "POST", fmt::format("{}&max-lag={}ms", target, pair_.plan().max_lag_ms));
   if (!answer.says("--max-lag 0")) return;
   limited_ = false;
   client.ask(site, "POST", target + "&max-lag=0");
@@ -147,10 +154,13 @@ bool SiteOperator::verify(SiteClient& client, Duration patience) {
 }
 
 void SiteOperator::await_standby(SiteClient& client) {
-  for (const WallTime now = pair_.world().true_time();; client.pause(200ms)) {
-    const auto view = status(client, other_site(roles_.primary));
-    if (view && parse_rfc3339(text_at(view->all, "as_of")) > now + pair_.largest_skew()) return;
-  }
+  // Always the same key and size, so that the mark changes nothing that a list shows.
+  const std::string mark = fmt::format("/v1/kv/{}/mark", kMarksNamespace);
+  uint64_t written = 0;
+  while ((written = version_in(client.ask(roles_.primary, "PUT", mark))) == 0)
+    client.pause(200ms);
+  while (version_in(client.ask(other_site(roles_.primary), "GET", mark)) < written)
+    client.pause(200ms);
 }
 
 }  // namespace drumlin::sim

@@ -14,13 +14,9 @@ namespace drumlin::sim {
 
 class SiteOperator {
  public:
-  struct Options {
-    Duration max_lag{};
-    uint64_t bytes_per_s = 0;
-  };
   // All references must outlive it.
-  SiteOperator(SitePair& pair, SiteRoles& roles, ChainHistory& history, Options options)
-      : pair_(pair), roles_(roles), history_(history), options_(options) {}
+  SiteOperator(SitePair& pair, SiteRoles& roles, ChainHistory& history)
+      : pair_(pair), roles_(roles), history_(history) {}
 
   // All of the following yield. This one updates the roles for the clients.
   void look(SiteClient& client);
@@ -32,7 +28,7 @@ class SiteOperator {
   void change_roles(SiteClient& client, std::string_view task);
   // Returns whether it has ended. Differences are a violation.
   bool verify(SiteClient& client, Duration patience);
-  // Waits until the standby shows a moment after now.
+  // Writes a mark at the primary, and waits until the standby shows it.
   void await_standby(SiteClient& client);
 
   // What the sites have said last.
@@ -54,8 +50,7 @@ class SiteOperator {
   SitePair& pair_;
   SiteRoles& roles_;
   ChainHistory& history_;
-  const Options options_;
-  bool limited_ = true;                        // the sites obey `options_.max_lag`
+  bool limited_ = true;                        // the sites obey `Plan::max_lag_ms`
   uint64_t epoch_ = 0;                         // of `roles_.primary`
   std::array<uint32_t, 2> changing_ = {0, 0};  // requests that may let the site take writes
   std::array<std::string, 2> said_;

@@ -1,63 +1,46 @@
-// SitePair: the machines and nodes of two clusters, and their faults. No fault destroys data.
+// SitePair: the clusters of a run as the site clients and their operator see them, and the faults
+// of the plan's steps. No such fault destroys data. Without a standby there is only site 0.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "kv/api/kv.h"
-#include "node/node.h"
 #include "shard/keys.h"
-#include "sim/check/verdict.h"
-#include "sim/runtime/world.h"
+#include "sim/cluster/cluster.h"
+#include "sim/plan/site_steps.h"
+#include "sim/workload/s3_workload.h"
 
 namespace drumlin::sim {
 
-inline constexpr uint32_t kMaxNodesOfSite = 6;
-
-constexpr uint32_t other_site(uint32_t site) {
-  return 1 - site;
-}
-
-struct PairOptions {
-  std::array<uint32_t, 2> founders = {1, 1};
-  uint32_t shards = 4;
-  Duration cut_interval = 1s;
-  Duration link_latency{};
-  uint64_t feed_bytes = 0;
-  uint32_t inline_bytes = 0;
-  bool encrypted = false;
-  bool rocksdb = false;        // at site 1, whose engine is its own
-  bool drops_changes = false;  // consumers miss what they do not take at once
-  std::string hosts = {};      // of site 0: a letter for each node; empty: none
-};
-
 class SitePair {
  public:
-  enum class NodeFault : uint8_t { kKill, kPower, kStop, kSuspend, kIsolate };
-  enum class LinkFault : uint8_t { kDown, kOneWay, kSilent, kReset, kSlow };
   struct Place {
     uint32_t site = 0;
     uint32_t node = 0;
   };
+  using Visitor = std::function<void(const kv::View&, const shard::Keys&)>;
 
-  // Starts the founders. The world must be destroyed first, because its fibers use this.
-  SitePair(World& world, Verdict& verdict, const PairOptions& options, observe::LogSink log);
+  // All arguments must outlive the world's fibers.
+  SitePair(World& world, const Plan& plan, std::vector<Cluster*> clusters);
 
   World& world() const { return world_; }
-  Verdict& verdict() const { return verdict_; }
-  const PairOptions& options() const { return options_; }
-  uint32_t nodes(uint32_t site) const { return static_cast<uint32_t>(sites_.at(site).size()); }
-  Endpoint api(Place place) const;
-  Machine& machine(Place place) const { return member(place).machine; }
-  // Null unless it serves.
-  node::Node* serving(Place place) const;
-  // Of the machine with this number.
-  static Place place_of(uint32_t machine);
+  const Plan& plan() const { return plan_; }
+  Verdict& verdict() const { return cluster(0).verdict(); }
+  uint32_t sites() const { return static_cast<uint32_t>(clusters_.size()); }
+  Cluster& cluster(uint32_t site) const { return *clusters_.at(site); }
+  uint32_t nodes(uint32_t site) const { return cluster(site).nodes(); }
+  Endpoint api(Place place) const { return cluster(place.site).api(place.node); }
+  // A random node that has joined, and was not removed. It may be down.
+  uint32_t any_member(uint32_t site, Rng& rng) const;
+
+  // Counts a request of a site client. `status`: 0 if it got no answer.
+  void count(int status);
+  const OpCounts& counts() const { return counts_; }
 
   // A fenced site names the moment of the promotion, but shows its own later writes too.
   void note_fenced_read(Place place);
@@ -65,48 +48,42 @@ class SitePair {
     return fenced_moments_.contains({site, moment});
   }
 
-  // No effect beyond kMaxNodesOfSite, or while the last one has not joined.
-  void add_node(uint32_t site);
   void strike(NodeFault fault, Place place, Duration length);
   void strike(LinkFault fault, Duration length);
-  // Blocks the packets between two nodes of a site.
-  void separate(Place place, uint32_t other, Duration length);
-  void skew(uint32_t site, Duration error);
+  void skew(uint32_t site, Duration error) const;
   // The largest error that a clock has had.
-  Duration largest_skew() const { return largest_skew_; }
-  // Ends all faults, except wrong clocks.
+  Duration largest_skew() const;
+  // Ends these faults, except wrong clocks.
   void heal();
 
-  // Why the nodes are not at rest: something is staged, held, or without an owner. Empty: they are.
-  std::string untidy();
-  // Shows the rows of each replica of the running node at this address; empty: of all nodes.
-  void each_replica(std::string_view host,
-                    const std::function<void(const kv::View&, const shard::Keys&)>& visit);
+  // Why the sites are not at rest: something is staged, or kept for the other site. Empty: they are.
+  std::string untidy() const;
+  // Shows the rows of each shard, as a replica has them that has applied all entries. Returns
+  // whether each shard has such a replica.
+  bool each_shard(uint32_t site, const Visitor& visit) const;
+  // Shows the rows of each replica of the node at this address, if one runs there.
+  void each_replica_at(std::string_view ip, const Visitor& visit) const;
 
  private:
-  struct Member {
-    Machine& machine;
-    node::Config config;
-    node::Node* node = nullptr;  // these two: while it runs
-    Cancellation* stop = nullptr;
-    Instant down_until{};
-  };
-  Member& member(Place place) const { return *sites_.at(place.site).at(place.node - 1); }
-  void install(Place place);
-  void boot(Member& member);
-  void main(Member& member, Runtime& runtime);
-  SimNetwork::Hosts hosts(uint32_t site, uint32_t except = 0) const;
-  void block(const SimNetwork::Hosts& from, const SimNetwork::Hosts& to, Duration length);
-  void set_links(Duration latency, uint64_t bytes_per_s);
-  std::string untidy(Member& member);
+  // Runs `undo` after this time, or at the next heal().
+  void undo_after(Duration length, std::function<void()> undo);
+  std::vector<uint32_t> all_nodes(uint32_t site) const;
+  SimNetwork::Hosts addresses(uint32_t site, const std::vector<uint32_t>& nodes) const;
+  void block(uint32_t site, const std::vector<uint32_t>& from, uint32_t other,
+             const std::vector<uint32_t>& to, Duration length);
+  void separate(Place place, uint32_t other, Duration length);
+  void depose(Place place, Duration length);
+  void set_links();
+  bool has_all_entries(Place place, uint32_t shard) const;
+  void visit_replica(Place place, uint32_t shard, const Visitor& visit) const;
 
   World& world_;
-  Verdict& verdict_;
-  const PairOptions options_;
-  const observe::LogSink log_;
-  std::array<std::vector<std::unique_ptr<Member>>, 2> sites_;
-  uint64_t heals_ = 0;  // the end of an earlier fault has no effect
-  Duration largest_skew_{};
+  const Plan& plan_;
+  const std::vector<Cluster*> clusters_;
+  std::map<uint64_t, std::function<void()>> undos_;  // of the faults in progress, by number
+  uint64_t faults_ = 0;
+  uint32_t slow_links_ = 0;
+  OpCounts counts_;
   std::set<std::pair<uint32_t, WallTime>> fenced_moments_;  // as precise as a header
 };
 

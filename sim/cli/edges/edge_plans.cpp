@@ -45,7 +45,7 @@ Status write_edge_plans(const std::string& directory, std::span<const EdgeSteeri
     std::filesystem::remove(path, error);
     if (i >= choices.size()) continue;
     Plan plan = choices[i].origin.plan(scenario);
-    plan.schedules = plan.site_schedules = plan.remote_schedules = plan.host_schedules = 0;
+    plan.schedules = 0;
     std::ofstream file(path);
     file << short_text(plan)
          << fmt::format("# A variation takes about {:.0f} rare edges beyond the earlier plans.\n",

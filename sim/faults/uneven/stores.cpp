@@ -71,8 +71,9 @@ StoreFaults::StoreFaults(World& world, const Plan& plan, Cluster& cluster) : wor
   cluster.wrap_stores([this](Machine& machine, std::unique_ptr<kv::Kv> store) {
     // The process may have died while it opened the store.
     if (!machine.running()) return store;
+    const NodeId node(node_on_machine(machine.host().tag));
     return std::unique_ptr<kv::Kv>(std::make_unique<Store>(
-        dynamic_cast<Process&>(machine.runtime()), troubles_[machine.id()], std::move(store)));
+        dynamic_cast<Process&>(machine.runtime()), troubles_[node], std::move(store)));
   });
 }
 

@@ -83,7 +83,7 @@ std::string RemoteServers::kafka_metadata() const {
   writer.u32_be(2);
   for (const uint32_t broker : {0U, 1U}) {
     writer.u32_be(broker);
-    put_name(writer, kHost);
+    put_name(writer, host_);
     writer.u32_be(kKafkaPort + broker);
     put_name(writer, "rack");
   }

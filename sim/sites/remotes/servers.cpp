@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/runtime/process.h"
 #include "sim/workload/drills/read_request.h"
 
 namespace drumlin::sim {
@@ -14,7 +15,10 @@ constexpr Duration kLatestRequest = 12s;
 }  // namespace
 
 RemoteServers::RemoteServers(World& world)
-    : world_(world), runtime_(world.client_runtime("remotes")), rng_(world.stream("remotes")) {
+    : world_(world),
+      runtime_(world.client_runtime("remotes")),
+      host_(dynamic_cast<Process&>(runtime_).host().ip),
+      rng_(world.stream("remotes")) {
   listen(kS3Port, std::bind_front(&RemoteServers::serve_s3, this));
   listen(kKafkaPort, [this](Stream& stream) { return serve_kafka(stream, 0); });
   listen(kKafkaPort + 1, [this](Stream& stream) { return serve_kafka(stream, 1); });
@@ -22,8 +26,7 @@ RemoteServers::RemoteServers(World& world)
 }
 
 void RemoteServers::listen(uint16_t port, const std::function<Status(Stream&)>& serve) {
-  const std::shared_ptr<Listener> listener =
-      runtime_.network().listen({std::string(kHost), port}).value();
+  const std::shared_ptr<Listener> listener = runtime_.network().listen({host_, port}).value();
   runtime_.spawn("remote server", [this, listener, serve] {
     for (auto accepted = listener->accept(); accepted.ok(); accepted = listener->accept()) {
       runtime_.spawn("remote connection",

@@ -2,12 +2,14 @@
 // No fault of theirs destroys what they have accepted.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "sim/plan/site_steps.h"
 #include "sim/runtime/world.h"
 #include "sim/sites/remotes/mock_s3.h"
 
@@ -15,25 +17,20 @@ namespace drumlin::sim {
 
 class RemoteServers {
  public:
-  static constexpr std::string_view kHost = "10.0.1.1";
   static constexpr uint16_t kS3Port = 80;
   static constexpr uint16_t kKafkaPort = 9092;  // and the next
   static constexpr uint16_t kNatsPort = 4222;
 
-  enum class Fault : uint8_t {
-    kDown,     // closes connections
-    kHang,     // answers nothing
-    kLossy,    // throttles, fails, loses answers, and applies requests late
-    kRefuses,  // some writes for good, and moves the leaders of Kafka
-    kGarbles,  // stores other bytes in the tier
-  };
+  using Fault = RemoteFault;
   struct Broker {
     std::vector<std::string> messages;
   };
 
-  // REQUIRES: the world has no client yet. The world must be destroyed first.
+  // The world must be destroyed first.
   explicit RemoteServers(World& world);
 
+  const std::string& host() const { return host_; }
+  bool has_faults() const { return world_.now() < std::ranges::max(until_); }
   void strike(Fault fault, Duration length);
   void heal() { until_ = {}; }
 
@@ -60,6 +57,7 @@ class RemoteServers {
 
   World& world_;
   Runtime& runtime_;
+  const std::string host_;
   Rng rng_;
   std::array<Instant, 5> until_{};
   std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition

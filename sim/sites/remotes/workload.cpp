@@ -57,12 +57,13 @@ std::string target_of_version(const XmlElement& version) {
 
 void each_relocation(const kv::View& view, const shard::Keys& keys,
                      const std::function<void(const shard::Relocation&)>& visit) {
-  DRUMLIN_CHECK_OK(
-      shard::each_row<shard::Relocation>(view, keys.remote(shard::Keys::RemoteRow::kRelocation),
-                                         [&](Reader /*key*/, const shard::Relocation& row) {
-                                           visit(row);
-                                           return Status();
-                                         }));
+  const auto look = [&](Reader /*key*/, const shard::Relocation& row) {
+    visit(row);
+    return Status();
+  };
+  // Damage from `rot` is reported by the next reader.
+  shard::each_row<shard::Relocation>(view, keys.remote(shard::Keys::RemoteRow::kRelocation), look)
+      .ignore();
 }
 
 }  // namespace
@@ -81,7 +82,7 @@ void RemoteWorkload::prepare(SiteClient& client) {
                        std::string_view more) {
     put_until_ok(fmt::format("/v1/remotes/{}", name),
                  fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme,
-                             RemoteServers::kHost, more));
+                             servers_.host(), more));
   };
   add("COLD", "tier", "http", R"("bucket":"tier","user":"u","secret":"s")");
   add("far", "bucket", "http", R"("bucket":"copies","user":"u","secret":"s")");
@@ -126,7 +127,7 @@ void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const st
 void RemoteWorkload::change(SiteClient& client) {
   const uint32_t site = roles_.primary;
   // No later event names such a key, so after a gap only a scan finds it.
-  if (pair_.options().drops_changes && client.rng.chance(1, 4))
+  if (pair_.plan().gaps != 0 && client.rng.chance(1, 4))
     return put(client, kMirrored, fmt::format("once{}", writes_));
   const bool is_cold = client.rng.chance(1, 3);
   const std::string bucket = is_cold ? "/v1/s3/cold" : kMirrored;
@@ -179,7 +180,7 @@ void RemoteWorkload::read(SiteClient& client, uint32_t site) {
 // The node has just read that the object is retired.
 void RemoteWorkload::judge_delete(const Endpoint& from, const std::string& name) {
   pair_.verdict().evaluated("remotes");
-  pair_.each_replica(from.host, [&](const kv::View& view, const shard::Keys& keys) {
+  pair_.each_replica_at(from.host, [&](const kv::View& view, const shard::Keys& keys) {
     each_relocation(view, keys, [&](const shard::Relocation& row) {
       if (row.stored && row.stored->name == name)
         pair_.verdict().safety("tier",
@@ -198,8 +199,7 @@ bool RemoteWorkload::awaits_recheck() const {
         out = out || !each.scan.rechecks.empty();
     }
   };
-  for (uint32_t node = 1; node <= pair_.nodes(roles_.primary); ++node)
-    pair_.each_replica(pair_.api({roles_.primary, node}).host, look);
+  pair_.each_shard(roles_.primary, look);
   return out;
 }
 
@@ -277,11 +277,11 @@ void RemoteWorkload::judge_events(std::string_view name,
     pair_.verdict().evaluated("remotes");
     // After a gap, a message that was late can be the first of its change.
     if (std::exchange(last[text("key")], text("sequencer")) > text("sequencer") &&
-        !pair_.options().drops_changes)
+        pair_.plan().gaps == 0)
       pair_.verdict().safety("events", fmt::format("{} has {} out of order", name, text("key")));
   }
   for (const auto& [id, write] : acknowledged_) {
-    if (!seen.contains(id) && !pair_.options().drops_changes)
+    if (!seen.contains(id) && pair_.plan().gaps == 0)
       pair_.verdict().safety("events", fmt::format("{} lacks {} of {}", name, id, write.key));
   }
 }
@@ -298,7 +298,7 @@ std::string RemoteWorkload::untidy() {
   std::string why;
   std::set<std::string> named;
   const MockS3::Bucket& tier = servers_.s3.tier;
-  pair_.each_replica({}, [&](const kv::View& view, const shard::Keys& keys) {
+  const auto look = [&](const kv::View& view, const shard::Keys& keys) {
     each_relocation(view, keys, [&](const shard::Relocation& row) {
       if (row.step != shard::MoveStep::kNone) why = row.owner + " is still to be moved";
       if (!row.stored) return;
@@ -307,7 +307,10 @@ std::string RemoteWorkload::untidy() {
       if (object == tier.end() || object->second.back().bytes.size() != row.body.size)
         why = "the tier lacks " + row.owner;
     });
-  });
+  };
+  for (uint32_t site = 0; site < pair_.sites(); ++site) {
+    if (!pair_.each_shard(site, look)) return "a shard has no replica with all entries";
+  }
   for (const auto& [name, versions] : tier) {
     if (why.empty() && !named.contains(name))
       why = "the tier has an object that nothing names: " + name;

@@ -18,7 +18,7 @@ namespace drumlin::sim {
 
 class RemoteWorkload {
  public:
-  // Both must outlive it. REQUIRES: as RemoteServers.
+  // Both must outlive it.
   RemoteWorkload(SitePair& pair, const SiteRoles& roles);
 
   RemoteServers& servers() { return servers_; }

@@ -54,6 +54,7 @@ class RowOwners {
       case 0x04:
       case 0x07:
       case 0x21:  // dropped by the leader
+      case 0x0f:  // a standby keeps the parts of an upload as long as its primary does
       case 0x0c:  // see check_rows.h
       case 0x02:
       case 0x22:
