@@ -79,7 +79,7 @@ RARE = {
     "drives.partial_file_moved", "router.values_after_keys", "router.transaction_withdrawn",
     "site.body_fetched_apart", "site.body_gone", "site.gap", "site.other_history", "site.thawed",
     "site.yield_refused", "replica.log_over_limit",
-    "sim.site_reshaped", "backup.late_transaction", "buggify.backup.long_cut",
+    "backup.late_transaction", "buggify.backup.long_cut",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
 }
 

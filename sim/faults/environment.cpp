@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/faults/body_damage.h"
 #include "sim/faults/delays.h"
 
 namespace drumlin::sim {
@@ -21,13 +22,6 @@ constexpr Duration kResidualClock = 8min;
 
 bool is_client(const Host& host) {
   return host.tag >= 1000;
-}
-
-bool is_in_log(const SimDisk& disk, const std::string& path) {
-  const auto log = disk.list("wal");
-  return log.ok() && std::any_of(log->begin(), log->end(), [&](const DirEntry& file) {
-           return disk.same_file(path, "wal/" + file.name);
-         });
 }
 
 void apply_wind(const Fault& wind, uint32_t site, const Host& from, const Host& to,

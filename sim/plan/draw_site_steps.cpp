@@ -34,10 +34,12 @@ class SiteStepDrawer {
       pair_sites();
       episodes(rng_.between(1, roles_may_change_ ? 3 : 2));
     }
-    if (roles_may_change_ || plan_.standby.empty()) return std::move(out_);
-    // The other site must also be able to take over what the other workloads have left.
-    settle();
-    rng_.chance(1, 2) ? exchange() : disaster();
+    if (!roles_may_change_ && !plan_.standby.empty()) {
+      // The other site must also be able to take over what the other workloads have left.
+      settle();
+      rng_.chance(1, 2) ? exchange() : disaster();
+    }
+    drills();
     return std::move(out_);
   }
 
@@ -69,6 +71,16 @@ class SiteStepDrawer {
       if (has_standby && roles_may_change_ && rng_.chance(1, 4))
         rng_.chance(1, 2) ? exchange() : disaster();
     }
+  }
+
+  void drills() {
+    const bool has_standby = !plan_.standby.empty();
+    const bool has_remotes = plan_.remotes != 0;
+    if (has_standby && rng_.chance(1, 2)) out_.emplace_back("drill rot");
+    if (has_standby && has_remotes && rng_.chance(1, 2)) out_.emplace_back("drill remove_tier");
+    if (has_standby && rng_.chance(has_remotes ? 3 : 1, 4))
+      out_.emplace_back(rng_.chance(has_remotes ? 3 : 1, 4) ? "drill fork" : "drill abandon");
+    if (has_remotes && rng_.chance(1, 3)) out_.emplace_back("drill delete_bucket");
   }
 
   void settle() {

@@ -13,9 +13,10 @@ namespace {
 using StepWords = std::span<const std::string_view>;
 
 // Each in the order of its enumeration.
-constexpr std::array<std::string_view, 13> kStepNames = {
+constexpr std::array<std::string_view, 14> kStepNames = {
     "run",    "await", "settle", "follow", "enrol", "switch", "promote",
-    "verify", "hasty", "link",   "remote", "skew",  "aim"};
+    "verify", "hasty", "link",   "remote", "skew",  "aim", "drill"};
+constexpr std::array<std::string_view, 5> kSiteDrillNames = {"rot", "remove_tier", "fork", "abandon", "delete_bucket"};
 constexpr std::array<std::string_view, 6> kNodeFaultNames = {"kill",  "power",   "stop",
                                                              "pause", "isolate", "depose"};
 constexpr std::array<std::string_view, 5> kLinkFaultNames = {"down", "one_way", "silent", "reset",
@@ -75,6 +76,8 @@ bool read_arguments(StepWords words, SiteStep& step) {
       return read_skew(words, step);
     case Kind::kAim:
       return read_aim(words, step);
+    case Kind::kDrill:
+      return words.size() == 1 && read_name(words[0], kSiteDrillNames, step.drill);
     case Kind::kNodeFault:
       return words.size() == 3 && read_number(words[0], 1, step.site) &&
              read_number(words[1], 16, step.node) && read_length(words[2], step.length) &&

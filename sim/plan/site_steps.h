@@ -17,6 +17,7 @@
 //   verify              at the standby
 //   await MS            time passes until the tasks are done, but no longer than this
 //   hasty               promotes the standby at once, whatever the other task is
+//   drill NAME          at the very end of the run, wherever it stands; see SiteDrill
 //
 // Faults, each for MS:
 //
@@ -49,6 +50,14 @@ enum class RemoteFault : uint8_t {
   kGarbles,  // stores other bytes in the tier
 };
 
+enum class SiteDrill : uint8_t {
+  kRot,           // rot: one site loses a body, and must get it from the other
+  kRemoveTier,    // remove_tier: refused while the standby needs it, and possible afterwards
+  kFork,          // fork: a detached standby takes writes, and leaves the remotes alone
+  kAbandon,       // abandon: a former primary is fenced although its successor has detached
+  kDeleteBucket,  // delete_bucket: permanent deletes still reach a destination that was away
+};
+
 struct SiteStep {
   enum class Kind : uint8_t {
     kRun,
@@ -64,6 +73,7 @@ struct SiteStep {
     kRemote,
     kSkew,
     kAim,
+    kDrill,
     kNodeFault,
   };
   Kind kind = Kind::kSettle;
@@ -73,6 +83,7 @@ struct SiteStep {
   std::optional<NodeFault> of_node;  // kAim without it: the link goes down
   LinkFault of_link = LinkFault::kDown;
   RemoteFault of_remotes = RemoteFault::kDown;
+  SiteDrill drill = SiteDrill::kRot;
   std::string probe;
   uint32_t skip = 0;
   bool hasty = false;

@@ -199,6 +199,8 @@ class OneRun {
     }
     if (survives_alone_ && !verdict_.violated()) run_survivor_drill(*world_, plan_, cluster_);
     if (first_.hosts() != nullptr && !verdict_.violated()) first_.hosts()->check_clocks();
+    while (site_clients_ && !verdict_.violated() && !stuck() && site_clients_->begin_drill())
+      await_site_clients();
   }
 
   void enter(std::string_view phase) { refusals_.on_phase(phase); }

@@ -37,7 +37,13 @@ void SiteClient::spawn(SitePair& pair, const std::string& name,
 SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
                                    const std::string& target, std::string_view body,
                                    const http::Headers& headers) {
-  const Endpoint node = pair_.api({site, pair_.any_member(site, rng)});
+  return ask_node({site, pair_.any_member(site, rng)}, method, target, body, headers);
+}
+
+SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view method,
+                                        const std::string& target, std::string_view body,
+                                        const http::Headers& headers) {
+  const Endpoint node = pair_.api(place);
   auto& connection = connections_[node];
   if (connection == nullptr) {
     connection = std::make_unique<http::Client>(runtime_, node,
@@ -47,19 +53,19 @@ SiteClient::Answer SiteClient::ask(uint32_t site, std::string_view method,
   head.method = method;
   head.target = target;
   head.headers = headers;
-  head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
+  if (!headers.has("Authorization")) head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
   const Duration time = target.starts_with("/v1/site/") ? kSiteAnswerTime : kDataAnswerTime;
   auto response =
       connection->request(head, body, after(runtime_.clock(), time), kMaxSiteAnswerBytes);
   pair_.count(response.ok() ? response->head.status : 0);
   if (!response.ok()) return {};
-  check_internal_error(pair_.cluster(site), response->head.status, response->head.headers,
+  check_internal_error(pair_.cluster(place.site), response->head.status, response->head.headers,
                        response->body);
   // Such an answer is judged as that of a primary: it has all that this site has acknowledged.
   const auto moment = parse_rfc3339(response->head.headers.get("x-drumlin-as-of"));
-  if (moment && pair_.was_fenced_at(site, *moment))
-    response->head.headers.remove("x-drumlin-as-of");
-  return {response->head.status, std::move(response->body), std::move(response->head.headers)};
+  const bool is_fenced = moment && pair_.was_fenced_at(place.site, *moment);
+  if (is_fenced) response->head.headers.remove("x-drumlin-as-of");
+  return {response->head.status, std::move(response->body), std::move(response->head.headers), is_fenced};
 }
 
 SiteClient::Answer SiteClient::insist(uint32_t site, std::string_view method,

@@ -33,6 +33,7 @@ class SiteClient {
     int status = 0;  // 0: none
     std::string body;
     http::Headers headers;
+    bool names_moment_of_fencing = false;  // that header is removed
 
     bool ok() const { return status / 100 == 2; }
     bool is_definite() const { return status != 0 && status < 500; }
@@ -52,6 +53,9 @@ class SiteClient {
   // Asks a random node of the site. An internal error is a violation, unless a disk is damaged. Yields.
   Answer ask(uint32_t site, std::string_view method, const std::string& target,
              std::string_view body = {}, const http::Headers& headers = {});
+  // Root signs, unless the headers say who does.
+  Answer ask_node(SitePair::Place place, std::string_view method, const std::string& target,
+                  std::string_view body = {}, const http::Headers& headers = {});
   // Repeats the request until the answer is definite.
   Answer insist(uint32_t site, std::string_view method, const std::string& target,
                 std::string_view body = {});

@@ -76,15 +76,41 @@ void SiteOperator::follow(SiteClient& client, uint32_t site, bool discards) {
   client.ask(site, "POST", target + "&max-lag=0");
 }
 
+// The answers count if the node calls itself fenced, in one epoch, before and after them.
+void SiteOperator::check_fenced(SiteClient& client, uint32_t site) {
+  const SitePair::Place node{site, pair_.any_member(site, client.rng)};
+  const auto epoch_if_fenced = [&]() -> uint64_t {
+    const SiteClient::Answer answer = client.ask_node(node, "GET", "/v1/site");
+    if (!answer.ok() || text_at(answer.json(), "role") != "fenced") return 0;
+    return answer.json().at("epoch").to_number<uint64_t>();
+  };
+  const uint64_t epoch = epoch_if_fenced();
+  if (epoch == 0) return;
+  std::string wrong;
+  if (client.ask_node(node, "GET", "/health/ready").ok()) wrong = "is ready";
+  const SiteClient::Answer read = client.ask_node(node, "GET", "/v1/kv/sums");
+  if (read.ok() && !read.names_moment_of_fencing) wrong = "does not name the moment of a read";
+  const std::string revocation = fmt::format("/v1/users/{}/disable", kSiteReader);
+  if (client.ask_node(node, "POST", revocation).status == 403) wrong = "refuses a revocation";
+  if (epoch_if_fenced() != epoch) return;
+  pair_.verdict().evaluated("fenced");
+  if (!wrong.empty())
+    pair_.verdict().safety("fenced", fmt::format("node {} of site {} {}", node.node, site, wrong));
+}
+
 bool SiteOperator::list_lost(SiteClient& client, uint32_t site) {
   const std::string first = fmt::format("/v1/site/lost?limit={}", client.rng.log_uniform(5, 1000));
   for (std::string target = first;;) {
     const SiteClient::Answer answer = client.ask(site, "GET", target);
     if (!answer.ok()) return false;
     const boost::json::object page = answer.json();
-    if (!page.at("complete").as_bool()) history_.lost_list_is_incomplete(site);
+    if (!page.at("complete").as_bool()) {
+      history_.lost_list_is_incomplete(site);
+      rights_.lost_list_is_incomplete();
+    }
     for (const boost::json::value& each : page.at("changes").as_array()) {
       const boost::json::object& change = each.as_object();
+      if (text_at(change, "what") == "key deleted") rights_.listed_as_lost(text_at(change, "subject"));
       if (text_at(change, "change") != "written") continue;
       pair_.world().chaos().reached("sim.site_lost_write");
       history_.listed_as_lost(text_at(change, "key"),
@@ -111,6 +137,7 @@ SiteOperator::Pairing SiteOperator::pair_sites(SiteClient& client) {
       primary.epoch == other.epoch) {
     return other.all.contains("lag_s") ? Pairing::kComplete : Pairing::kFilling;
   }
+  if (other.role == "fenced") check_fenced(client, second);
   if (other.role != "fenced" || list_lost(client, second))
     follow(client, second, /*discards=*/other.role == "fenced");
   return Pairing::kNone;

@@ -9,14 +9,15 @@
 #include <string>
 
 #include "sim/sites/chain_history.h"
+#include "sim/sites/rights.h"
 
 namespace drumlin::sim {
 
 class SiteOperator {
  public:
   // All references must outlive it.
-  SiteOperator(SitePair& pair, SiteRoles& roles, ChainHistory& history)
-      : pair_(pair), roles_(roles), history_(history) {}
+  SiteOperator(SitePair& pair, SiteRoles& roles, ChainHistory& history, RightsClients& rights)
+      : pair_(pair), roles_(roles), history_(history), rights_(rights) {}
 
   // All of the following yield. This one updates the roles for the clients.
   void look(SiteClient& client);
@@ -45,11 +46,13 @@ class SiteOperator {
   std::optional<View> status(SiteClient& client, uint32_t site);
   void begin_tenure(uint32_t site);
   void follow(SiteClient& client, uint32_t site, bool discards);
+  void check_fenced(SiteClient& client, uint32_t site);
   bool list_lost(SiteClient& client, uint32_t site);
 
   SitePair& pair_;
   SiteRoles& roles_;
   ChainHistory& history_;
+  RightsClients& rights_;
   bool limited_ = true;                        // the sites obey `Plan::max_lag_ms`
   uint64_t epoch_ = 0;                         // of `roles_.primary`
   std::array<uint32_t, 2> changing_ = {0, 0};  // requests that may let the site take writes

@@ -22,9 +22,16 @@ constexpr Duration kTaskTimeout = 15s;
 
 SiteWorkload::SiteWorkload(World& world, const Plan& plan, std::vector<Cluster*> clusters)
     : world_(world), pair_(world, plan, std::move(clusters)) {
-  for (const std::string& line : plan.steps)
-    steps_.push_back(SiteStep::parse(line).value());
+  for (const std::string& line : plan.steps) {
+    const SiteStep step = SiteStep::parse(line).value();
+    if (step.kind == StepKind::kDrill) due_drills_.push_back(step.drill);
+    steps_.push_back(step);
+  }
+  // A last `settle` needs no stage after it for these.
+  while (!steps_.empty() && steps_.back().kind == StepKind::kDrill)
+    steps_.pop_back();
   if (plan.remotes != 0) remotes_.emplace(pair_, roles_);
+  drills_.emplace(pair_, roles_, operator_, remotes_ ? &*remotes_ : nullptr);
   world.chaos().listen(std::bind_front(&SiteWorkload::reached, this));
 }
 
@@ -81,6 +88,9 @@ void SiteWorkload::start_clients() {
   add_client("churn", 150ms, [this](SiteClient& client) {
     change_something(client, roles_.primary, /*may_change_users=*/!has_rounds(pair_.plan()));
   });
+  if (pair_.sites() == 1 || has_rounds(pair_.plan())) return;
+  add_client("revoker", 300ms, std::bind_front(&RightsClients::revoke_a_key, &rights_));
+  add_client("revoked reader", 200ms, std::bind_front(&RightsClients::read_at_standby, &rights_));
 }
 
 // With one chain, whose object is moved to the tier.
@@ -130,6 +140,8 @@ void SiteWorkload::take(const SiteStep& step) {
   switch (step.kind) {
     case StepKind::kAwait:
       awaits_tasks_until_ = world_.now() + step.length;
+      return;
+    case StepKind::kDrill:
       return;
     case StepKind::kSkew:
       return pair_.skew(step.site, step.length);
@@ -228,6 +240,7 @@ void SiteWorkload::compare() {
         {"waits for the remotes", std::bind_front(&RemoteWorkload::judge, &*remotes_)});
   tasks_.push_back({"compares the sites", [this](SiteClient& client) {
                       chains_.judge_losses(client);
+                      rights_.judge_losses(client);
                       if (!has_steps()) stop_changes(client, roles_.primary);
                       if (pair_.sites() > 1) compare_sites(client);
                       finished_ = !has_steps();
@@ -255,13 +268,23 @@ void SiteWorkload::compare_sites(SiteClient& client) {
     client.pause(200ms);
 }
 
+bool SiteWorkload::begin_drill() {
+  if (due_drills_.empty()) return false;
+  tasks_.push_back({"runs a drill", [this, drill = due_drills_.front()](SiteClient& client) {
+                      drills_->run(client, drill);
+                    }});
+  due_drills_.pop_front();
+  return true;
+}
+
 bool SiteWorkload::done() const {
   return !stepping_ && (!resting_ || tasks_.empty());
 }
 
 std::string SiteWorkload::activity() const {
-  return fmt::format("the operator still {}; {}",
-                     tasks_.empty() ? "takes steps" : tasks_.front().what, operator_.describe());
+  const std::string& drill = drills_->activity();
+  return fmt::format("the operator still {}{}{}; {}",
+                     tasks_.empty() ? "takes steps" : tasks_.front().what, drill.empty() ? "" : ": ", drill, operator_.describe());
 }
 
 std::string SiteWorkload::untidy() {

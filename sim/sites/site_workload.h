@@ -16,6 +16,7 @@
 #include "sim/sites/chains.h"
 #include "sim/sites/operator.h"
 #include "sim/sites/remotes/workload.h"
+#include "sim/sites/site_drills.h"
 
 namespace drumlin::sim {
 
@@ -33,6 +34,8 @@ class SiteWorkload {
   void rest();
   // Judges the standby, the remotes and the lost writes. REQUIRES: no other client writes.
   void compare();
+  // Begins the next drill, after which no stage can follow. Returns false if none is left.
+  bool begin_drill();
   bool done() const;
   // What it waits for, if it is not done.
   std::string activity() const;
@@ -64,8 +67,11 @@ class SiteWorkload {
   SiteRoles roles_;
   ChainHistory history_{pair_, roles_};
   ChainClients chains_{pair_, roles_, history_};
-  SiteOperator operator_{pair_, roles_, history_};
+  RightsClients rights_{pair_, roles_};
+  SiteOperator operator_{pair_, roles_, history_, rights_};
   std::optional<RemoteWorkload> remotes_;
+  std::optional<SiteDrills> drills_;
+  std::deque<SiteDrill> due_drills_;
   std::array<ChainClients::Writer, kChains> writers_{};
   std::vector<SiteStep> steps_;
   size_t next_step_ = 0;

@@ -35,7 +35,7 @@ set_tests_properties(sim_growth_test PROPERTIES LABELS scenarios TIMEOUT 900)
 drumlin_test(
   NAME sim_check_test
   SOURCES access_test.cpp advice_test.cpp audit_checker_test.cpp history_test.cpp quiescence_checker_test.cpp plan_test.cpp raft_checker_test.cpp
-          register_checker_test.cpp service_checker_test.cpp
+          register_checker_test.cpp service_checker_test.cpp site_plan_test.cpp
   DEPS base observe raft shard sim/run sim/plan)
 
 drumlin_test(

@@ -107,16 +107,15 @@ TEST(Plan, AFewHaveAHistoryOfValidSteps) {
 }
 
 TEST(Plan, OneReplicaAtMostIsMadeToDifferAndNothingElseDependsOnIt) {
-  Scenario without;
+  Scenario with;
+  with.standbys = with.remotes = with.hosts = 0;  // only the default mix draws them
+  Scenario without = with;
   without.faults.erase(without.faults.rfind(",diverge"), std::string_view(",diverge").size());
   for (uint64_t seed = 1; seed <= 100; ++seed) {
-    Plan plan = generate(seed, Scenario{});
+    Plan plan = generate(seed, with);
     const size_t struck = std::erase_if(
         plan.faults, [](const Fault& fault) { return fault.kind == FaultKind::kDiverge; });
     EXPECT_LE(struck, plan.nodes < 3 ? 0u : 1u) << "seed " << seed;
-    without.site_schedules = plan.site_schedules;  // only the default mix draws them
-    without.remote_schedules = plan.remote_schedules;
-    without.host_schedules = plan.host_schedules;
     EXPECT_EQ(plan, generate(seed, without)) << "seed " << seed;
   }
 }

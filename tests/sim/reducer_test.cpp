@@ -88,6 +88,26 @@ TEST(Reducer, KeepsFaultsClientsAndSettingsThatAreNeeded) {
   EXPECT_EQ(tried, 5u);
 }
 
+TEST(Reducer, ShrinksAStandbyAndTheSteps) {
+  Scenario scenario;
+  scenario.standbys = 100;
+  const Fails fails = [](const Plan& p) {
+    return !p.standby.empty() && std::ranges::count(p.steps, "promote") > 0;
+  };
+  size_t tried = 0;
+  for (uint64_t seed = 1; seed <= 20 && tried < 3; ++seed) {
+    const Plan plan = generate(seed, scenario);
+    if (!fails(plan)) continue;
+    ++tried;
+    const Plan small = shrink(plan, fails);
+    EXPECT_EQ(small.steps, std::vector<std::string>{"promote"}) << "seed " << seed;
+    EXPECT_EQ(small.standby.at(0).nodes, 1U) << "seed " << seed;
+    EXPECT_TRUE(small.standby.at(0).faults.empty()) << "seed " << seed;
+    EXPECT_TRUE(shrink(plan, [](const Plan&) { return true; }).standby.empty()) << "seed " << seed;
+  }
+  EXPECT_EQ(tried, 3U);
+}
+
 // Else a correct build could fail the smaller plan too.
 TEST(Reducer, DoesNotLeaveTheDamageBudget) {
   size_t lossy = 0;

@@ -14,6 +14,7 @@ constexpr uint16_t kMetadataKey = 3;
 constexpr uint16_t kNotLeaderError = 6;
 constexpr uint16_t kTimedOutError = 7;
 constexpr uint16_t kTooFewReplicasError = 19;
+constexpr Duration kDuplicateWindow = 3s;
 
 void put_name(Writer& writer, std::string_view name) {
   writer.u16_be(static_cast<uint16_t>(name.size()));
@@ -147,13 +148,20 @@ Status RemoteServers::serve_kafka(Stream& stream, uint32_t broker) {
   }
 }
 
-std::string RemoteServers::nats_publish(std::string_view reply, std::string payload) {
+std::string RemoteServers::nats_publish(std::string_view reply, const std::string& head, std::string payload) {
   if (strikes(Fault::kLossy, 8))
     return fmt::format("HMSG {} 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n", reply);
   std::string answer = R"({"error":{"code":503,"err_code":10077,"description":"full"}})";
-  if (!strikes(Fault::kLossy, 8) && !strikes(Fault::kRefuses, 4)) {
+  NatsId& id = nats_ids_[head];
+  if (world_.now() < id.until) {
+    answer = fmt::format(R"({{"stream":"S","seq":{},"duplicate":true}})", id.sequence);
+  } else if (strikes(Fault::kLossy, 8) || strikes(Fault::kRefuses, 4)) {
+    // A replicated stream remembers the id before it finds that it is full.
+    if (rng_.chance(1, 2)) id = {world_.now() + kDuplicateWindow, 0};
+  } else {
     nats.messages.push_back(std::move(payload));
-    answer = fmt::format(R"({{"stream":"S","seq":{}}})", nats.messages.size());
+    id = {world_.now() + kDuplicateWindow, nats.messages.size()};
+    answer = fmt::format(R"({{"stream":"S","seq":{}}})", id.sequence);
   }
   return fmt::format("{}MSG {} 1 {}\r\n{}\r\n", rng_.chance(1, 20) ? "PING\r\n" : "", reply,
                      answer.size(), answer);
@@ -170,7 +178,7 @@ Status RemoteServers::serve_nats(Stream& stream) {
     const size_t size = parse_unsigned(words.at(4)).value();
     DRUMLIN_ASSIGN(const std::string message, take_input(stream, input, size + 2));
     DRUMLIN_TRY(before_request());
-    const std::string answer = nats_publish(words.at(2), message.substr(head, size - head));
+    const std::string answer = nats_publish(words.at(2), message.substr(0, head), message.substr(head, size - head));
     if (strikes(Fault::kLossy, 20)) return {};
     DRUMLIN_TRY(stream.write_all(answer));
   }

@@ -118,8 +118,10 @@ MockS3::Reply MockS3::apply(const Request& request) {
     return {200, xml_element("InitiateMultipartUploadResult", xml_text("UploadId", id))};
   }
   const bool of_tags = request.query.contains("tagging");
-  if (request.method == "PUT" && !of_tags)
-    return add(bucket, request.key, {{}, request.body, hex(md5(request.body)), tags});
+  if (request.method == "PUT" && !of_tags) {
+    const std::string checksum(request.headers.get(kSha256Header));
+    return add(bucket, request.key, {{}, request.body, hex(md5(request.body)), tags, checksum});
+  }
   const auto history = bucket.find(request.key);
   if (history == bucket.end()) return Reply::error(404, "NoSuchKey");
   const auto id = request.query.find("versionId");

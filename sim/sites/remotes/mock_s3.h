@@ -14,6 +14,7 @@ namespace drumlin::sim {
 
 inline constexpr std::string_view kCopiesBucket = "copies";
 inline constexpr std::string_view kTierBucket = "tier";
+inline constexpr std::string_view kSha256Header = "x-amz-checksum-sha256";
 
 class MockS3 {
  public:
@@ -39,6 +40,7 @@ class MockS3 {
     std::string bytes;
     std::string etag;  // empty: a delete marker
     std::string tags = {};
+    std::string sha256 = {};  // if its PUT had one
   };
   using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
 

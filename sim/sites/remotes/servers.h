@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -53,7 +54,13 @@ class RemoteServers {
   std::string kafka_metadata() const;
   std::string kafka_produce(std::string_view request, uint32_t broker);
   Status serve_nats(Stream& stream);
-  std::string nats_publish(std::string_view reply, std::string payload);
+  std::string nats_publish(std::string_view reply, const std::string& head, std::string payload);
+
+  // What JetStream remembers of a message's id, to recognise duplicates.
+  struct NatsId {
+    Instant until{};
+    size_t sequence = 0;  // 0: the message could not be stored
+  };
 
   World& world_;
   Runtime& runtime_;
@@ -61,6 +68,7 @@ class RemoteServers {
   Rng rng_;
   std::array<Instant, 5> until_{};
   std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition
+  std::map<std::string, NatsId> nats_ids_;  // by the head that has the id
 };
 
 }  // namespace drumlin::sim

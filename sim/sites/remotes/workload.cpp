@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "base/hash/digest.h"
 #include "base/search.h"
 #include "base/text/text.h"
 #include "shard/consumers/types.h"
@@ -18,6 +19,7 @@ namespace drumlin::sim {
 namespace {
 
 constexpr uint32_t kRemoteKeys = 5;
+constexpr Duration kDeliveryTime = 5s;  // far more than a calm cluster takes
 constexpr char kMirrored[] = "/v1/s3/mirrored";
 
 // Some have several chunks, and some are too small to be moved.
@@ -55,6 +57,22 @@ std::string target_of_version(const XmlElement& version) {
   return fmt::format("{}/{}?versionId={}", kMirrored, version.get("Key"), version.get("VersionId"));
 }
 
+void put_until_ok(SiteClient& client, uint32_t site, const std::string& target,
+                  std::string_view body) {
+  while (!client.insist(site, "PUT", target, body).ok())
+    client.pause(300ms);
+}
+
+void erase_all_versions(SiteClient& client, uint32_t site) {
+  for (;; client.pause(100ms)) {
+    const auto versions =
+        versions_in(client.insist(site, "GET", fmt::format("{}?versions", kMirrored)));
+    if (versions.empty()) return;
+    for (const XmlElement& version : versions)
+      client.ask(site, "DELETE", target_of_version(version));
+  }
+}
+
 void each_relocation(const kv::View& view, const shard::Keys& keys,
                      const std::function<void(const shard::Relocation&)>& visit) {
   const auto look = [&](Reader /*key*/, const shard::Relocation& row) {
@@ -73,29 +91,30 @@ RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
   servers_.on_tier_delete = std::bind_front(&RemoteWorkload::judge_delete, this);
 }
 
+void RemoteWorkload::add_remote(SiteClient& client, std::string_view name, std::string_view kind,
+                                std::string_view more) const {
+  const std::string_view scheme = kind == "tier" || kind == "bucket" ? "http" : kind;
+  put_until_ok(client, roles_.primary, fmt::format("/v1/remotes/{}", name),
+               fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme,
+                           servers_.host(), more));
+}
+
 void RemoteWorkload::prepare(SiteClient& client) {
-  const auto put_until_ok = [&](const std::string& target, const std::string& body) {
-    while (!client.insist(0, "PUT", target, body).ok())
-      client.pause(300ms);
+  const auto configure = [&](const std::string& target, const std::string& body) {
+    put_until_ok(client, 0, target, body);
   };
-  const auto add = [&](std::string_view name, std::string_view kind, std::string_view scheme,
-                       std::string_view more) {
-    put_until_ok(fmt::format("/v1/remotes/{}", name),
-                 fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme,
-                             servers_.host(), more));
-  };
-  add("COLD", "tier", "http", R"("bucket":"tier","user":"u","secret":"s")");
-  add("far", "bucket", "http", R"("bucket":"copies","user":"u","secret":"s")");
-  add("kafka", "kafka", "kafka", R"("topic":"events")");
-  add("nats", "nats", "nats", R"("topic":"events")");
+  add_remote(client, "COLD", "tier", R"("bucket":"tier","user":"u","secret":"s")");
+  add_remote(client, "far", "bucket", R"("bucket":"copies","user":"u","secret":"s")");
+  add_remote(client, "kafka", "kafka", R"("topic":"events")");
+  add_remote(client, "nats", "nats", R"("topic":"events")");
   const std::string mirrored = kMirrored;
   for (const std::string& bucket : {mirrored, std::string("/v1/s3/cold")})
     client.insist(0, "PUT", bucket);
   const auto on = [](std::string_view name) {
     return xml_element(name, xml_text("Status", "Enabled"));
   };
-  put_until_ok(mirrored + "?versioning", on("VersioningConfiguration"));
-  put_until_ok(
+  configure(mirrored + "?versioning", on("VersioningConfiguration"));
+  configure(
       mirrored + "?replication",
       fmt::format("<ReplicationConfiguration><Rule><Status>Enabled</Status>{}{}<Destination>"
                   "<Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
@@ -106,20 +125,23 @@ void RemoteWorkload::prepare(SiteClient& client) {
     queues += xml_element("QueueConfiguration", xml_text("Queue", "arn:aws:sqs:::" + broker) +
                                                     xml_text("Event", "s3:ObjectCreated:*"));
   }
-  put_until_ok(mirrored + "?notification", xml_element("NotificationConfiguration", queues));
+  configure(mirrored + "?notification", xml_element("NotificationConfiguration", queues));
   const std::string to_tier = xml_text("StorageClass", "COLD");
-  put_until_ok(
+  configure(
       mirrored + "?lifecycle",
       moving_rule(xml_element("NoncurrentVersionTransition", to_tier) +
                   xml_element("NoncurrentVersionExpiration", xml_text("NoncurrentDays", "1"))));
   for (const char* const bucket : {"/v1/s3/cold", "/v1/s3/plain"})
-    put_until_ok(fmt::format("{}?lifecycle", bucket),
+    configure(fmt::format("{}?lifecycle", bucket),
                  moving_rule(xml_element("Transition", to_tier)));
 }
 
 void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const std::string& key) {
   const std::string bytes = remote_content(++writes_);
-  const auto answer = client.ask(roles_.primary, "PUT", bucket + "/" + key, bytes);
+  http::Headers headers;
+  if (client.rng.chance(1, 3)) headers.append(kSha256Header, base64_encode(as_view(sha256(bytes))));
+  const auto answer = client.ask(roles_.primary, "PUT", bucket + "/" + key, bytes, headers);
+  if (answer.ok() && !headers.empty()) checksums_[bytes] = headers.get(kSha256Header);
   if (answer.ok() && bucket == kMirrored)
     acknowledged_[answer.header("x-amz-version-id")] = {key, bytes};
 }
@@ -254,6 +276,9 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
         return each.bytes == got.body && each.tags == wanted_tags;
       });
       if (copy == copies.rend()) return wrong(version, "has no copy with its tags in its place");
+      const auto checksum = checksums_.find(got.body);
+      if (checksum != checksums_.end() && copy->sha256 != checksum->second)
+        return wrong(version, "has a copy without its checksum");
     }
   }
   for (const auto& [id, write] : acknowledged_) {
@@ -292,6 +317,58 @@ void RemoteWorkload::judge(SiteClient& client) {
   if (was_promoted_) return;
   judge_events("Kafka", servers_.kafka);
   judge_events("NATS", servers_.nats);
+}
+
+bool RemoteWorkload::has_bodies_in_tier(uint32_t site) const {
+  bool out = false;
+  pair_.each_shard(site, [&](const kv::View& view, const shard::Keys& keys) {
+    each_relocation(view, keys, [&](const shard::Relocation& row) { out = out || row.stored; });
+  });
+  return out;
+}
+
+void RemoteWorkload::move_to_another_tier(SiteClient& client) {
+  add_remote(client, "COLDER", "tier",
+             R"("bucket":"tier","prefix":"colder","user":"u","secret":"s")");
+  const std::string to_tier = xml_text("StorageClass", "COLDER");
+  for (const char* const bucket : {kMirrored, "/v1/s3/cold", "/v1/s3/plain"}) {
+    put_until_ok(client, roles_.primary, fmt::format("{}?lifecycle", bucket),
+                 moving_rule(xml_element("Transition", to_tier) +
+                             xml_element("NoncurrentVersionTransition", to_tier)));
+  }
+}
+
+void RemoteWorkload::judge_fork(SiteClient& client, uint32_t site) {
+  const std::string key = "of-the-fork";
+  erase_all_versions(client, site);
+  put_until_ok(client, site, fmt::format("{}/{}", kMirrored, key), remote_content(++writes_));
+  client.runtime().sleep_for(kDeliveryTime).ignore();
+  const auto has_event = [&](const RemoteServers::Broker& broker) {
+    return std::ranges::any_of(broker.messages, [&](const std::string& message) {
+      return message.find(key) != std::string::npos;
+    });
+  };
+  if (has_event(servers_.kafka) || has_event(servers_.nats))
+    pair_.verdict().safety("events", "a detached standby uses the brokers of its primary");
+  if (servers_.s3.copies.contains(key))
+    pair_.verdict().safety("replication", "a detached standby uses the primary's destination");
+  judge_copies(client);
+}
+
+void RemoteWorkload::delete_bucket(SiteClient& client) {
+  const std::string key = "last";
+  const std::string target = fmt::format("{}/{}", kMirrored, key);
+  // A repeated request could leave a second version, whose copy stays when it expires.
+  if (!client.ask(roles_.primary, "PUT", target, remote_content(++writes_)).ok()) return;
+  await_deliveries(client);
+  servers_.strike(RemoteFault::kDown, kDeliveryTime);
+  erase_all_versions(client, roles_.primary);
+  for (;; client.pause(2s)) {
+    const SiteClient::Answer answer = client.insist(roles_.primary, "DELETE", kMirrored);
+    if (answer.ok() || answer.status == 404) break;
+  }
+  if (servers_.s3.copies.contains(key))
+    pair_.verdict().safety("replication", "the bucket is deleted, but an erased version has a copy");
 }
 
 std::string RemoteWorkload::untidy() {

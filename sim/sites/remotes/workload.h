@@ -32,6 +32,14 @@ class RemoteWorkload {
   // REQUIRES: no client works, and faults have ended.
   void judge(SiteClient& client);
 
+  // For the drills, with the same requirement. These yield too.
+  void move_to_another_tier(SiteClient& client);
+  // Empties "mirrored" at a site that no longer owns the remotes, which must not notice.
+  void judge_fork(SiteClient& client, uint32_t site);
+  // Empties and deletes "mirrored" while its destination is away.
+  void delete_bucket(SiteClient& client);
+  bool has_bodies_in_tier(uint32_t site) const;
+
   // Why the tier is not at rest: it has too much or too little. Empty: it is.
   std::string untidy();
 
@@ -40,6 +48,8 @@ class RemoteWorkload {
     std::string key;
     std::string bytes;
   };
+  void add_remote(SiteClient& client, std::string_view name, std::string_view kind,
+                  std::string_view more) const;
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
@@ -53,6 +63,7 @@ class RemoteWorkload {
   uint64_t writes_ = 0;
   std::map<std::string, Write> acknowledged_;  // in "mirrored", by version id
   std::set<std::string> deleted_;              // version ids that a client has tried to delete
+  std::map<std::string, std::string> checksums_;  // that clients have sent, by content
   bool was_promoted_ = false;
 };
 
