@@ -53,7 +53,8 @@ SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view 
   head.method = method;
   head.target = target;
   head.headers = headers;
-  if (!headers.has("Authorization")) head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
+  if (!headers.has("Authorization"))
+    head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
   const Duration time = target.starts_with("/v1/site/") ? kSiteAnswerTime : kDataAnswerTime;
   auto response =
       connection->request(head, body, after(runtime_.clock(), time), kMaxSiteAnswerBytes);
@@ -65,7 +66,8 @@ SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view 
   const auto moment = parse_rfc3339(response->head.headers.get("x-drumlin-as-of"));
   const bool is_fenced = moment && pair_.was_fenced_at(place.site, *moment);
   if (is_fenced) response->head.headers.remove("x-drumlin-as-of");
-  return {response->head.status, std::move(response->body), std::move(response->head.headers), is_fenced};
+  return {response->head.status, std::move(response->body), std::move(response->head.headers),
+          is_fenced};
 }
 
 SiteClient::Answer SiteClient::insist(uint32_t site, std::string_view method,

@@ -110,7 +110,8 @@ bool SiteOperator::list_lost(SiteClient& client, uint32_t site) {
     }
     for (const boost::json::value& each : page.at("changes").as_array()) {
       const boost::json::object& change = each.as_object();
-      if (text_at(change, "what") == "key deleted") rights_.listed_as_lost(text_at(change, "subject"));
+      if (text_at(change, "what") == "key deleted")
+        rights_.listed_as_lost(text_at(change, "subject"));
       if (text_at(change, "change") != "written") continue;
       pair_.world().chaos().reached("sim.site_lost_write");
       history_.listed_as_lost(text_at(change, "key"),

@@ -284,7 +284,8 @@ bool SiteWorkload::done() const {
 std::string SiteWorkload::activity() const {
   const std::string& drill = drills_->activity();
   return fmt::format("the operator still {}{}{}; {}",
-                     tasks_.empty() ? "takes steps" : tasks_.front().what, drill.empty() ? "" : ": ", drill, operator_.describe());
+                     tasks_.empty() ? "takes steps" : tasks_.front().what,
+                     drill.empty() ? "" : ": ", drill, operator_.describe());
 }
 
 std::string SiteWorkload::untidy() {

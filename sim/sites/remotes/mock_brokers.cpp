@@ -148,7 +148,8 @@ Status RemoteServers::serve_kafka(Stream& stream, uint32_t broker) {
   }
 }
 
-std::string RemoteServers::nats_publish(std::string_view reply, const std::string& head, std::string payload) {
+std::string RemoteServers::nats_publish(std::string_view reply, const std::string& head,
+                                        std::string payload) {
   if (strikes(Fault::kLossy, 8))
     return fmt::format("HMSG {} 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n", reply);
   std::string answer = R"({"error":{"code":503,"err_code":10077,"description":"full"}})";
@@ -178,7 +179,8 @@ Status RemoteServers::serve_nats(Stream& stream) {
     const size_t size = parse_unsigned(words.at(4)).value();
     DRUMLIN_ASSIGN(const std::string message, take_input(stream, input, size + 2));
     DRUMLIN_TRY(before_request());
-    const std::string answer = nats_publish(words.at(2), message.substr(0, head), message.substr(head, size - head));
+    const std::string answer =
+        nats_publish(words.at(2), message.substr(0, head), message.substr(head, size - head));
     if (strikes(Fault::kLossy, 20)) return {};
     DRUMLIN_TRY(stream.write_all(answer));
   }

@@ -68,7 +68,7 @@ class RemoteServers {
   Rng rng_;
   std::array<Instant, 5> until_{};
   std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition
-  std::map<std::string, NatsId> nats_ids_;  // by the head that has the id
+  std::map<std::string, NatsId> nats_ids_;             // by the head that has the id
 };
 
 }  // namespace drumlin::sim

@@ -94,9 +94,9 @@ RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
 void RemoteWorkload::add_remote(SiteClient& client, std::string_view name, std::string_view kind,
                                 std::string_view more) const {
   const std::string_view scheme = kind == "tier" || kind == "bucket" ? "http" : kind;
-  put_until_ok(client, roles_.primary, fmt::format("/v1/remotes/{}", name),
-               fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme,
-                           servers_.host(), more));
+  put_until_ok(
+      client, roles_.primary, fmt::format("/v1/remotes/{}", name),
+      fmt::format(R"({{"kind":"{}","urls":["{}://{}"],{}}})", kind, scheme, servers_.host(), more));
 }
 
 void RemoteWorkload::prepare(SiteClient& client) {
@@ -114,12 +114,11 @@ void RemoteWorkload::prepare(SiteClient& client) {
     return xml_element(name, xml_text("Status", "Enabled"));
   };
   configure(mirrored + "?versioning", on("VersioningConfiguration"));
-  configure(
-      mirrored + "?replication",
-      fmt::format("<ReplicationConfiguration><Rule><Status>Enabled</Status>{}{}<Destination>"
-                  "<Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
-                  "</ReplicationConfiguration>",
-                  on("DeleteReplication"), on("ExistingObjectReplication")));
+  configure(mirrored + "?replication",
+            fmt::format("<ReplicationConfiguration><Rule><Status>Enabled</Status>{}{}<Destination>"
+                        "<Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
+                        "</ReplicationConfiguration>",
+                        on("DeleteReplication"), on("ExistingObjectReplication")));
   std::string queues;
   for (const std::string broker : {"kafka", "nats"}) {
     queues += xml_element("QueueConfiguration", xml_text("Queue", "arn:aws:sqs:::" + broker) +
@@ -132,8 +131,7 @@ void RemoteWorkload::prepare(SiteClient& client) {
       moving_rule(xml_element("NoncurrentVersionTransition", to_tier) +
                   xml_element("NoncurrentVersionExpiration", xml_text("NoncurrentDays", "1"))));
   for (const char* const bucket : {"/v1/s3/cold", "/v1/s3/plain"})
-    configure(fmt::format("{}?lifecycle", bucket),
-                 moving_rule(xml_element("Transition", to_tier)));
+    configure(fmt::format("{}?lifecycle", bucket), moving_rule(xml_element("Transition", to_tier)));
 }
 
 void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const std::string& key) {
@@ -368,7 +366,8 @@ void RemoteWorkload::delete_bucket(SiteClient& client) {
     if (answer.ok() || answer.status == 404) break;
   }
   if (servers_.s3.copies.contains(key))
-    pair_.verdict().safety("replication", "the bucket is deleted, but an erased version has a copy");
+    pair_.verdict().safety("replication",
+                           "the bucket is deleted, but an erased version has a copy");
 }
 
 std::string RemoteWorkload::untidy() {

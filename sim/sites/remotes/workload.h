@@ -61,8 +61,8 @@ class RemoteWorkload {
   const SiteRoles& roles_;
   RemoteServers servers_;
   uint64_t writes_ = 0;
-  std::map<std::string, Write> acknowledged_;  // in "mirrored", by version id
-  std::set<std::string> deleted_;              // version ids that a client has tried to delete
+  std::map<std::string, Write> acknowledged_;     // in "mirrored", by version id
+  std::set<std::string> deleted_;                 // version ids that a client has tried to delete
   std::map<std::string, std::string> checksums_;  // that clients have sent, by content
   bool was_promoted_ = false;
 };
