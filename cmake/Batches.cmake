@@ -6,8 +6,8 @@
 # A change of one file compiles its whole batch. So the files named in build/<preset>/alone.txt, one path from the top
 # of the tree a line, are compiled by themselves: tools/test writes those that are being worked on.
 option(DRUMLIN_UNITY "compile several files as one" ON)
-# Files of a batch, at most. Each batch instantiates the same containers and records again, so the server, which every
-# newcomer builds, has large ones. Tests and the simulator have small ones, which are quicker to rebuild.
+# Files of a batch, at most. Each batch instantiates the same containers and records again, so the server and the
+# simulator, which every newcomer builds, have large ones. Tests have small ones, which are quicker to rebuild.
 set(DRUMLIN_SERVER_BATCH 52)
 set(DRUMLIN_BATCH 14)
 
@@ -33,7 +33,7 @@ function(drumlin_batches out target)
     return()
   endif()
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if(folder MATCHES "^src/")
+  if(folder MATCHES "^(src/|sim$)")
     set(DRUMLIN_BATCH ${DRUMLIN_SERVER_BATCH})
   endif()
   list(LENGTH ARGN total)

@@ -23,7 +23,7 @@ endfunction()
 # One room = one static library drumlin_<room>, of all sources below src/<room> or below FOLDERS. DEPS are the rooms
 # it may include: tools/layers.py reads these calls and fails on an include that no call names. A slash in NAME
 # (kv/api) becomes an underscore in the target. ALONE files are in no batch (Batches.cmake). A COLD room runs
-# only at start or in client commands, and is optimized less. So are COLD_FOLDERS, which reads and writes of data
+# only at start, in client commands, or for a small share of a simulation, and is optimized less. So are COLD_FOLDERS, which reads and writes of data
 # do not run through; they have a batch of their own.
 function(drumlin_room)
   cmake_parse_arguments(R "COLD" "NAME" "DEPS;LIBS;FOLDERS;EXCEPT;ALONE;GENERATED;COLD_FOLDERS" ${ARGN})

@@ -18,7 +18,7 @@ foreach(symbol IN ITEMS
   target_link_options(drumlin_sim_rocksdb INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
-drumlin_room(NAME sim/plan FOLDERS plan DEPS base placement LIBS fmt::fmt)
+drumlin_room(NAME sim/plan COLD FOLDERS plan DEPS base placement LIBS fmt::fmt)
 
 # Rigs: one part of a node alone.
 drumlin_room(NAME sim/rigs FOLDERS rigs EXCEPT rigs/*/* DEPS base)
@@ -38,7 +38,7 @@ drumlin_room(
 
 # A whole cluster with its clients, faults and checkers.
 drumlin_room(
-  NAME sim/run FOLDERS check cluster faults oracle run sites workload
+  NAME sim/run COLD FOLDERS check cluster faults oracle run sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
        http auth membership node node/config rpc tls transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/shards sim/rigs/txn sim/rigs/wal
@@ -66,7 +66,7 @@ foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/b
 endforeach()
 configure_file(explain/parts.cpp.in explain/parts.cpp @ONLY)
 drumlin_room(
-  NAME sim/explain FOLDERS explain
+  NAME sim/explain COLD FOLDERS explain
   GENERATED ${CMAKE_CURRENT_BINARY_DIR}/explain/parts.cpp
   DEPS base raft shard sim/rigs/raft sim/run sim/plan sim/runtime
   LIBS fmt::fmt Boost::json)
@@ -90,7 +90,7 @@ endforeach()
 configure_file(cli/edges/texts.cpp.in edge_plan_texts.cpp @ONLY)
 
 drumlin_room(
-  NAME sim/cli FOLDERS cli EXCEPT cli/main.cpp
+  NAME sim/cli COLD FOLDERS cli EXCEPT cli/main.cpp
   GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp
   DEPS base placement sim/explain sim/runtime sim/run sim/plan
   LIBS fmt::fmt Boost::json)
@@ -99,6 +99,7 @@ drumlin_room(
 get_property(counted GLOBAL PROPERTY DRUMLIN_COUNTED_OBJECTS)
 add_executable(drumlin-sim cli/main.cpp ${counted})
 set_target_properties(drumlin-sim PROPERTIES ENABLE_EXPORTS ON)  # for --mutant
+target_compile_options(drumlin-sim PRIVATE ${DRUMLIN_COLD_FLAGS})
 target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
 # As in the daemon. Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)

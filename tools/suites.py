@@ -145,6 +145,14 @@ def known_targets(preset: str) -> set[str]:
     return {line.partition(":")[0] for line in done.stdout.splitlines() if line.endswith(": phony")}
 
 
+def start_venv(tests: Sequence[Test]) -> subprocess.Popen[bytes] | None:
+    """Installs Java's libraries, brokers and MinIO's programs only for tests that a first run does not have."""
+    users = [test for test in tests if "venv" in test.labels]
+    if not users:
+        return None
+    return subprocess.Popen(["tools/venv", *(["--first"] if all(map(quick(set()), users)) else [])], cwd=ROOT)
+
+
 def run_tests(run: Run, preset: str, wanted: Callable[[Test], bool], what: str) -> None:
     """Builds what the wanted tests need, then runs them."""
     configure(preset)
@@ -161,7 +169,7 @@ def run_tests(run: Run, preset: str, wanted: Callable[[Test], bool], what: str) 
         if any(label in test.labels for test in tests):
             needed |= set(binaries) & targets
     # The registries are slow to answer, not to compute: meanwhile the compiler works.
-    venv = subprocess.Popen(["tools/venv"], cwd=ROOT) if any("venv" in test.labels for test in tests) else None
+    venv = start_venv(tests)
     try:
         build(preset, sorted(needed), run.jobs)
     finally:

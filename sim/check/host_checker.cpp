@@ -84,12 +84,12 @@ std::string HostChecker::wrong_copies() const {
     ever.emplace(node);
   const size_t founded = plan_.founders() == 2 ? 1 : std::min(3U, plan_.founders());
   const size_t kept = plan_.has(FaultKind::kReplicas) ? 1 : founded;
-  const size_t least =
+  const size_t min_copies =
       std::min<size_t>(registry.factor, std::max(by_host(registry.active()).size(), kept));
-  const size_t most = std::max<size_t>(by_host(ever).size(), std::min(3U, plan_.founders()));
-  if (registry.copies() >= least && registry.copies() <= most) return {};
-  return fmt::format("the cluster counts on {} copies, not on {} to {}", registry.copies(), least,
-                     most);
+  const size_t max_copies = std::max<size_t>(by_host(ever).size(), std::min(3U, plan_.founders()));
+  if (registry.copies() >= min_copies && registry.copies() <= max_copies) return {};
+  return fmt::format("the cluster counts on {} copies, not on {} to {}", registry.copies(),
+                     min_copies, max_copies);
 }
 
 std::string HostChecker::crowded_slots(uint32_t shard) const {

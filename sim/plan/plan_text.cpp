@@ -330,6 +330,13 @@ bool is_rig(std::string_view word) {
   return std::find(kRigs.begin(), kRigs.end(), word) != kRigs.end();
 }
 
+// Earlier releases counted separate schedules.
+uint32_t* percentage_for_old_count(Scenario& scenario, std::string_view key) {
+  if (key == "site_schedules") return &scenario.standbys;
+  if (key == "remote_schedules") return &scenario.remotes;
+  return key == "host_schedules" ? &scenario.hosts : nullptr;
+}
+
 // The others are shared with the first cluster, or concern clients or the end of a run.
 bool is_setting_of_standby(std::string_view word) {
   constexpr std::string_view kOwn =
@@ -566,11 +573,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     if (key != name) continue;
     return number(value, *field) ? Status() : bad("not a number");
   }
-  // The names of earlier releases, which counted separate schedules.
-  for (const auto& [name, field] : {std::pair("site_schedules", &standbys),
-                                    {"remote_schedules", &remotes},
-                                    {"host_schedules", &hosts}}) {
-    if (key != name) continue;
+  if (uint32_t* const field = percentage_for_old_count(*this, key)) {
     if (!number(value, *field)) return bad("not a number");
     *field = *field == 0 ? 0 : 100;
     return {};

@@ -27,8 +27,8 @@
 //   link down|one_way|silent|reset|slow MS         between the sites
 //   remote down|hang|lossy|refuses|garbles MS      see sim/sites/remotes/servers.h
 //   skew SITE MS [behind]      the clocks of the site are wrong from now on
-//   aim PROBE SKIP MS FAULT [hasty]   when a node reaches the probe, such as site.staged, after SKIP
-//                       times. FAULT: kill, power, pause, isolate, or down for the link
+//   aim PROBE SKIP MS FAULT [hasty]   when a node reaches the probe, such as site.staged, after
+//                       SKIP times. FAULT: kill, power, pause, isolate, or down for the link
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@
 
 namespace drumlin::sim {
 
-enum class NodeFault : uint8_t { kKill, kPower, kStop, kPause, kIsolate, kDepose };
+enum class NodeFault : uint8_t { kKill, kPower, kStop, kSuspend, kIsolate, kDepose };
 enum class LinkFault : uint8_t { kDown, kOneWay, kSilent, kReset, kSlow };
 enum class RemoteFault : uint8_t {
   kDown,     // closes connections

@@ -56,9 +56,12 @@ SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view 
   if (!headers.has("Authorization"))
     head.headers.append("Authorization", auth::make_basic(ApiClient::root_keys()));
   const Duration time = target.starts_with("/v1/site/") ? kSiteAnswerTime : kDataAnswerTime;
+  const bool was_running = pair_.cluster(place.site).running(place.node);
   auto response =
       connection->request(head, body, after(runtime_.clock(), time), kMaxSiteAnswerBytes);
-  pair_.count(response.ok() ? response->head.status : 0);
+  // The operator's polls are no operations, and neither is a try at a node that is down.
+  if (was_running && !target.starts_with("/v1/site"))
+    pair_.count(response.ok() ? response->head.status : 0);
   if (!response.ok()) return {};
   check_internal_error(pair_.cluster(place.site), response->head.status, response->head.headers,
                        response->body);

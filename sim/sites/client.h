@@ -50,7 +50,7 @@ class SiteClient {
   SiteClient(SitePair& pair, Runtime& runtime, Rng numbers)
       : rng(numbers), pair_(pair), runtime_(runtime) {}
 
-  // Asks a random node of the site. An internal error is a violation, unless a disk is damaged. Yields.
+  // Asks a random node. An internal error is a violation, unless a disk is damaged. Yields.
   Answer ask(uint32_t site, std::string_view method, const std::string& target,
              std::string_view body = {}, const http::Headers& headers = {});
   // Root signs, unless the headers say who does.

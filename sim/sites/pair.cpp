@@ -113,7 +113,7 @@ void SitePair::strike(NodeFault fault, Place place, Duration length) {
       return;
     case NodeFault::kDepose:
       return depose(place, length);
-    case NodeFault::kPause:
+    case NodeFault::kSuspend:
       return own.machine(place.node).pause(length);
     case NodeFault::kStop:
       return own.stop(place.node);
@@ -169,8 +169,8 @@ Duration SitePair::largest_skew() const {
   Duration out{};
   for (Cluster* const own : clusters_) {
     for (uint32_t node = 1; node <= own->nodes(); ++node) {
-      const auto [least, most] = own->machine(node).wall_errors(Instant());
-      out = std::max({out, -least, most});
+      const auto [behind, ahead] = own->machine(node).wall_errors(Instant());
+      out = std::max({out, -behind, ahead});
     }
   }
   return out;

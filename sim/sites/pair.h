@@ -56,7 +56,7 @@ class SitePair {
   // Ends these faults, except wrong clocks.
   void heal();
 
-  // Why the sites are not at rest: something is staged, or kept for the other site. Empty: they are.
+  // What is still staged, or kept for the other site. Empty: the sites are at rest.
   std::string untidy() const;
   // Shows the rows of each shard, as a replica has them that has applied all entries. Returns
   // whether each shard has such a replica.

@@ -28,7 +28,7 @@ void SiteDrills::run(SiteClient& client, SiteDrill drill) {
   if (drill == SiteDrill::kRemoveTier) return remove_tier(client);
   paired_ = false;
   pair_.cluster(0).expect_other_role();
-  drill == SiteDrill::kFork ? fork(client) : abandon_primary(client);
+  drill == SiteDrill::kFork ? detach_standby(client) : abandon_primary(client);
 }
 
 SiteClient::Answer SiteDrills::until_ok(SiteClient& client, uint32_t site, std::string_view method,
@@ -79,7 +79,7 @@ void SiteDrills::remove_tier(SiteClient& client) {
   }
 }
 
-void SiteDrills::fork(SiteClient& client) {
+void SiteDrills::detach_standby(SiteClient& client) {
   const uint32_t detached = other_site(roles_.primary);
   activity_ = "detaches the standby";
   while (!client.ask(detached, "PUT", "/v1/s3/plain/fork", "of the former standby").ok()) {

@@ -1,5 +1,5 @@
-// SiteDrills: the very last steps of a plan with a standby or remotes (`step drill NAME`). An operator
-// tries what the manual promises about commands after which the other checkers could not go on.
+// SiteDrills: the very last steps of a plan with a standby or remotes (`step drill NAME`). An
+// operator tries the commands after which the other checkers could not go on.
 #pragma once
 
 #include <string>
@@ -25,7 +25,7 @@ class SiteDrills {
  private:
   void damage_one_site(SiteClient& client);
   void remove_tier(SiteClient& client);
-  void fork(SiteClient& client);
+  void detach_standby(SiteClient& client);
   void abandon_primary(SiteClient& client);
   // Repeats the request until it succeeds.
   SiteClient::Answer until_ok(SiteClient& client, uint32_t site, std::string_view method,

@@ -152,6 +152,9 @@ set_property(TEST clients_bench clients_nats clients_kafka APPEND PROPERTY LABEL
 foreach(name IN ITEMS boto3 bad_input conditional startup help names admin monitoring minio_js signing openapi matrix_tls3 consumers webhooks search backup reactors tutorial scaling_under_load sites_under_faults lost_disks)
   set_property(TEST clients_${name} APPEND PROPERTY LABELS round)
 endforeach()
-set_property(TEST clients_backup clients_sites_under_faults clients_lost_disks APPEND PROPERTY LABELS slow)
+# Every run of continuous integration has these, but tools/test without options does not wait for them.
+foreach(name IN ITEMS backup sites_under_faults lost_disks startup scaling_under_load tutorial reactors webhooks consumers monitoring signing)
+  set_property(TEST clients_${name} APPEND PROPERTY LABELS slow)
+endforeach()
 # tools/test --part tsan-node
 set_property(TEST clients_reactors APPEND PROPERTY LABELS reactors)

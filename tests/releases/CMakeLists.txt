@@ -11,6 +11,10 @@ foreach(release IN LISTS releases)
   set_tests_properties(release_${release} PROPERTIES
     LABELS "clients;round;releases;venv" TIMEOUT 300
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;PYTHONDONTWRITEBYTECODE=1")
+  # A first run of tools/test opens only the data of the latest release.
+  if(NOT release STREQUAL 5652f0e)
+    set_property(TEST release_${release} APPEND PROPERTY LABELS slow)
+  endif()
 endforeach()
 
 add_test(NAME release_coding

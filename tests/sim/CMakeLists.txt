@@ -88,6 +88,7 @@ endfunction()
 set(venv_python ${PROJECT_SOURCE_DIR}/build/venv/bin/python)  # with PyYAML and Node.js
 sim_test(cli ${venv_python} tests/sim/cli_test.py)
 sim_test(explain ${venv_python} tests/sim/explain_test.py)
+sim_test(seeds ${simulator} swarm --seeds 1001..1030)
 sim_test(swarm ${Python3_EXECUTABLE} tests/sim/swarm_test.py ${simulator} 80)
 sim_test(corpus ${simulator} corpus verify)
 sim_test(stall ${Python3_EXECUTABLE} tests/sim/stall_test.py ${simulator})
@@ -97,7 +98,7 @@ set_property(TEST sim_cli sim_explain APPEND PROPERTY LABELS venv)
 # These run one simulator at a time.
 set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
 # Every run of continuous integration has these, but tools/test without options does not wait for them.
-set_property(TEST sim_cli sim_corpus sim_scenarios APPEND PROPERTY LABELS slow)
+set_property(TEST sim_cli sim_corpus sim_scenarios sim_swarm APPEND PROPERTY LABELS slow)
 
 # The long forms are parts of tools/test --all, which continuous integration runs in turn.
 function(sim_part part name)
