@@ -80,6 +80,7 @@ bool Oracle::is_in_rows(uint32_t node, const drives::FileId& id) const {
 }
 
 void Oracle::watch() {
+  if (!judges_) return;
   for (const auto& [replica, bodies] : in_rows_) {
     if (!bodies.empty()) look_for_rows(replica.first, replica.second);
   }
@@ -236,7 +237,7 @@ void Oracle::delete_file(const PlacedFile& file) {
 
 void Oracle::before_removal(uint32_t node, const SimDisk& disk, const drives::FileId& id) {
   const auto files = files_of(id.shard);
-  if (!files || accepted_.contains({id.shard, id.body})) return;
+  if (!judges_ || !files || accepted_.contains({id.shard, id.body})) return;
   const auto body = files->bodies().live.find(id.body);
   if (body == files->bodies().live.end()) return;
   cluster_.verdict().evaluated("recoverable");

@@ -71,6 +71,8 @@ class Oracle {
   const Damage& damage() const { return damage_; }
   // The operator knows that the body is lost.
   void accept_loss(uint32_t shard, uint64_t body) { accepted_.emplace(shard, body); }
+  // From now on a body may exist only at the other site, which the oracle does not see.
+  void stop_judging() { judges_ = false; }
 
   // -- The rule.
 
@@ -100,6 +102,7 @@ class Oracle {
   std::map<std::pair<uint32_t, uint32_t>, std::set<uint64_t>> in_rows_;  // by node and shard
   Damage damage_;
   std::set<std::pair<uint32_t, uint64_t>> accepted_;  // shard, body
+  bool judges_ = true;
 };
 
 }  // namespace drumlin::sim

@@ -133,6 +133,10 @@ void Supervision::survive_a_disaster() {
   await(drill.steps());
 }
 
+void Supervision::stop_judging() {
+  parts_->oracle.stop_judging();
+}
+
 void Supervision::conclude(const std::function<bool()>& converge) {
   AdvisedOperator& administrator = parts_->administrator;
   const Plan& plan = parts_->plan;

@@ -44,6 +44,8 @@ class Supervision {
   bool repair(std::function<bool()> commands_done);
   // The checks of a cluster that has converged, and whose history has been judged.
   void conclude(const std::function<bool()>& converge);
+  // As Oracle::stop_judging().
+  void stop_judging();
 
  private:
   struct Parts;

@@ -199,7 +199,14 @@ class OneRun {
     }
     if (survives_alone_ && !verdict_.violated()) run_survivor_drill(*world_, plan_, cluster_);
     if (first_.hosts() != nullptr && !verdict_.violated()) first_.hosts()->check_clocks();
-    while (site_clients_ && !verdict_.violated() && !stuck() && site_clients_->begin_drill())
+    if (site_clients_) run_site_drills();
+  }
+
+  void run_site_drills() {
+    for (CheckedCluster* const site : sites_) {
+      if (site->supervision() != nullptr) site->supervision()->stop_judging();
+    }
+    while (!verdict_.violated() && !stuck() && site_clients_->begin_drill())
       await_site_clients();
   }
 

@@ -89,6 +89,10 @@ Result<typename Request::Answer> Router::Parts::on(Request& request, const store
     Result<typename Request::Answer> answer = attempt();
     const Status verdict = passage.end(answer.status());
     if (verdict.ok()) return answer;
+    // The caller will not learn of the draft, and so cannot end it.
+    if constexpr (std::is_same_v<Request, store::BeginBody>) {
+      if (answer.ok()) large_requests.end_body(answer->draft);
+    }
     if (!verdict.is(Code::kWouldBlock)) return verdict;
   }
 }
