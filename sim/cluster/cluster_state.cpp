@@ -86,13 +86,15 @@ std::string Cluster::unowned(Nodes set) {
 // REQUIRES: all replicas of the shard run, and have applied the entries that are due.
 std::string Cluster::unequal(uint32_t shard) {
   // With steady entries, no two replicas need to be at the same index.
-  for (const NodeId id : entries_due_.empty() ? raft::Nodes() : replicas_of(shard)) {
+  // But a snapshot can spread a state that the simulator has made wrong, which has no history.
+  const bool by_history = !entries_due_.empty() && !audits_.spoiled().contains(GroupId(shard));
+  for (const NodeId id : by_history ? replicas_of(shard) : raft::Nodes()) {
     const shard::Shard& own = *state_machine(id, GroupId(shard));
     if (!memory_.is_common_state(GroupId(shard), own.applied(), own.state_hash()))
       return fmt::format("shard {}: node {} holds a different state, and no audit ends that", shard,
                          id.value());
   }
-  if (!entries_due_.empty()) return {};
+  if (by_history) return {};
   std::map<uint64_t, NodeId> hashes;
   for (const NodeId id : replicas_of(shard)) {
     node::Node* node = slots_.at(id.value() - 1)->node;

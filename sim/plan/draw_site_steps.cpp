@@ -5,6 +5,7 @@
 
 #include <array>
 #include <span>
+#include <utility>
 
 namespace drumlin::sim {
 namespace {
@@ -68,8 +69,8 @@ class SiteStepDrawer {
       if (rng_.chance(1, 3)) aim(kRemoteProbes, /*promotes=*/false);
       if (rng_.chance(1, 4)) fault();
       run(3000);
-      if (has_standby && roles_may_change_ && rng_.chance(1, 4))
-        rng_.chance(1, 2) ? exchange() : disaster();
+      if (has_standby && roles_may_change_ && rng_.chance(1, 3))
+        rng_.chance(1, 3) ? exchange() : disaster();
     }
   }
 
@@ -167,26 +168,51 @@ class SiteStepDrawer {
     run(3000);
   }
 
+  void switch_roles() {
+    primary_ = 1 - primary_;
+    task("switch");
+  }
+
   void exchange() {
     // A primary thaws after 15 s.
     const uint64_t longest = rng_.chance(1, 6) ? 25'000 : 2500;
     if (rng_.chance(2, 3)) aim(kSwitchProbes, rng_.chance(1, 3), longest);
-    task("switch");
+    switch_roles();
     run(1500);
     task("follow");
   }
 
+  // The former primary dies with a backlog, and runs again long before its link does.
+  void return_before_link() {
+    const uint64_t longest_wait = plan_.max_lag_ms + 1000;
+    const uint32_t former = std::exchange(primary_, 1 - primary_);
+    if (plan_.remotes != 0) out_.emplace_back("remote down 3000");
+    out_.emplace_back("run 2500");
+    out_.push_back(fmt::format("link down {}", longest_wait + rng_.between(9000, 14'000)));
+    out_.push_back(fmt::format("kill {} 0 {}", former, longest_wait + rng_.between(500, 4000)));
+    task("promote");
+    out_.emplace_back("run 5000");
+    for (uint64_t restarts = rng_.below(3); restarts > 0; --restarts) {
+      out_.push_back(fmt::format("kill {} 0 100", former));
+      run(2500);
+    }
+    pair_sites();
+  }
+
   void disaster() {
+    if (rng_.chance(plan_.max_lag_ms + plan_.remotes != 0 ? 3 : 1, 5)) return return_before_link();
+    primary_ = 1 - primary_;
     if (rng_.chance(3, 4)) out_.push_back(fmt::format("link down {}", rng_.between(500, 9000)));
     run(1500);
     if (rng_.chance(1, 3)) aim(kPromotionProbes, /*promotes=*/false);
     task("promote");
     run(1500);
     pair_sites();
-    if (rng_.chance(1, 3)) task("switch");
+    if (rng_.chance(1, 3)) switch_roles();
   }
 
   void interrupt() {
+    primary_ = 1 - primary_;
     aim(kCycleProbes, /*promotes=*/true);
     out_.emplace_back("run 3000");
     pair_sites();
@@ -200,6 +226,7 @@ class SiteStepDrawer {
   Rng rng_;
   const Plan& plan_;
   bool roles_may_change_;
+  uint32_t primary_ = 0;  // if the changes of roles have succeeded
   std::vector<std::string> out_;
 };
 

@@ -59,7 +59,7 @@ void draw_site_settings(Rng rng, Plan& plan) {
   plan.link_ms = log(1, 50);
   if (rng.chance(1, 3)) plan.feed_bytes = log(8192, 65'536);
   // The limit stops writes, which the other clients take for a violation.
-  if (plan.ops.empty() && rng.chance(1, 5)) plan.max_lag_ms = 5000;
+  if (plan.ops.empty() && rng.chance(1, 3)) plan.max_lag_ms = 5000;
   // A small limit also makes comparisons take many pages.
   if (rng.chance(1, 3)) plan.copy_bytes_per_s = log(200'000, 800'000);
 }
@@ -104,7 +104,7 @@ SiteChoice choose_sites(Rng rng, bool is_default_mix, Scenario& scenario) {
   // The steps have faults too, and clusters that are mostly down change no roles.
   if (scenario.fault_every_ms == usual.fault_every_ms) scenario.fault_every_ms *= 4;
   if (out.only_site_clients && scenario.duration_ms == usual.duration_ms)
-    scenario.duration_ms = 20'000;
+    scenario.duration_ms = 30'000;
   if (scenario.inline_bytes == 0)
     scenario.inline_bytes = static_cast<uint32_t>(rng.log_uniform(256, 8192));
   return out;

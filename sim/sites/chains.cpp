@@ -13,6 +13,7 @@ namespace json = boost::json;
 
 constexpr uint32_t kValueKeys = kChainKeys - 2;  // the others are objects
 constexpr uint32_t kSiteAccounts = 8;
+constexpr Duration kStartPatience = 2s;
 
 std::string target_of_key(uint32_t chain, uint32_t key) {
   const std::string_view place = key < kValueKeys    ? "kv/chains"
@@ -133,6 +134,27 @@ void ChainClients::transfer(SiteClient& client) const {
   const bool done = client.ask(site, "POST", "/v1/transactions", json::serialize(request)).ok();
   if (done && refuses && tenure == roles_.tenure.at(site))
     pair_.verdict().safety("two_writers", fmt::format("site {} has accepted a transfer", site));
+}
+
+// Right after its start a node knows least about the role of its site.
+void ChainClients::write_at_starting_node(SiteClient& client) const {
+  const uint32_t site = other_site(roles_.primary);
+  const uint32_t node = pair_.any_member(site, client.rng);
+  Cluster& cluster = pair_.cluster(site);
+  if (cluster.running(node)) return;
+  const Instant end = pair_.world().now() + kStartPatience;
+  const std::string target = fmt::format("/v1/kv/{}/stray", kMarksNamespace);
+  for (; pair_.world().now() < end; client.pause(10ms)) {
+    const uint64_t tenure = roles_.tenure.at(site);
+    if (pair_.world().now() < roles_.read_only_since.at(site)) return;
+    if (!cluster.running(node)) continue;
+    const SiteClient::Answer answer = client.ask_node({site, node}, "PUT", target);
+    if (answer.ok() && tenure == roles_.tenure.at(site)) {
+      pair_.verdict().safety("two_writers",
+                             fmt::format("node {} of site {} has accepted a write", node, site));
+    }
+    if (answer.status != 0) return;
+  }
 }
 
 void ChainClients::read_accounts(SiteClient& client, uint32_t site) {

@@ -31,6 +31,8 @@ class ChainClients {
   // Each makes one step.
   void write(SiteClient& client, Writer& writer);
   void transfer(SiteClient& client) const;
+  // Waits for a node of the site that is no primary to start, which must refuse the write.
+  void write_at_starting_node(SiteClient& client) const;
   void read(SiteClient& client, uint32_t site);
 
   // REQUIRES: no client writes, and the sites are paired.

@@ -50,7 +50,8 @@ void SiteDrills::damage_one_site(SiteClient& client) {
   until_ok(client, roles_.primary, "PUT", target, bytes);
   operator_.await_standby(client);
   client.pause(3s);
-  const auto site = static_cast<uint32_t>(client.rng.below(2));
+  // A site does not ask the other while a node that may have the body is away.
+  const uint32_t site = pair_.plan().comeback != 0 && client.rng.chance(1, 2) ? 0 : 1;
   const size_t from = client.rng.below(bytes.size() - kRecognizedBytes + 1);
   if (damage_bodies_with(pair_.cluster(site), bytes.substr(from, kRecognizedBytes)) > 0)
     pair_.world().chaos().reached("sim.site_body_damaged");

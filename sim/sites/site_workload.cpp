@@ -50,8 +50,11 @@ void SiteWorkload::prepare() {
                       if (remotes_) remotes_->prepare(client);
                       prepared_ = true;
                     }});
-  if (pair_.sites() > 1)
+  if (pair_.sites() > 1) {
     add_client("monitor", 300ms, [this](SiteClient& client) { operator_.look(client); });
+    add_client("stray writer", 40ms,
+               std::bind_front(&ChainClients::write_at_starting_node, &chains_));
+  }
   remotes_ ? start_clients_of_remotes() : start_clients();
 }
 

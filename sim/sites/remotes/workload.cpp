@@ -20,6 +20,7 @@ namespace {
 
 constexpr uint32_t kRemoteKeys = 5;
 constexpr Duration kDeliveryTime = 5s;  // far more than a calm cluster takes
+constexpr Duration kNextKeyTime = 2s;
 constexpr char kMirrored[] = "/v1/s3/mirrored";
 
 // Some have several chunks, and some are too small to be moved.
@@ -134,6 +135,12 @@ void RemoteWorkload::prepare(SiteClient& client) {
     configure(fmt::format("{}?lifecycle", bucket), moving_rule(xml_element("Transition", to_tier)));
 }
 
+// Keys fall out of use one by one, because a later write would hide a wrong copy.
+std::string RemoteWorkload::key_in_use(Rng& rng) const {
+  const auto first = static_cast<uint64_t>(pair_.world().now().time_since_epoch() / kNextKeyTime);
+  return fmt::format("k{:04}", first + rng.below(kRemoteKeys));
+}
+
 void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const std::string& key) {
   const std::string bytes = remote_content(++writes_);
   http::Headers headers;
@@ -152,7 +159,8 @@ void RemoteWorkload::change(SiteClient& client) {
   const bool is_cold = client.rng.chance(1, 3);
   const std::string bucket = is_cold ? "/v1/s3/cold" : kMirrored;
   const std::string key =
-      fmt::format("k{}", client.rng.below(is_cold ? 2 * kRemoteKeys : kRemoteKeys));
+      is_cold ? fmt::format("k{}", client.rng.below(2 * kRemoteKeys)) : key_in_use(client.rng);
+  if (!is_cold) used_keys_.insert(key);
   const std::string target = bucket + "/" + key;
   const uint64_t kind = client.rng.below(10);
   if (kind < (is_cold ? 4 : 5)) return put(client, bucket, key);
@@ -185,7 +193,7 @@ void RemoteWorkload::change(SiteClient& client) {
 
 void RemoteWorkload::read(SiteClient& client, uint32_t site) {
   const std::string target =
-      client.rng.chance(1, 2) ? fmt::format("{}/k{}", kMirrored, client.rng.below(kRemoteKeys))
+      client.rng.chance(1, 2) ? fmt::format("{}/{}", kMirrored, key_in_use(client.rng))
                               : fmt::format("/v1/s3/cold/k{}", client.rng.below(2 * kRemoteKeys));
   const auto answer = client.ask(site, "GET", target);
   if (!answer.ok()) return;
@@ -245,8 +253,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
   const auto wrong = [&](const XmlElement& version, std::string_view what) {
     pair_.verdict().safety("replication", fmt::format("{} {}", target_of_version(version), what));
   };
-  for (uint32_t number = 0; number < kRemoteKeys; ++number) {
-    const std::string key = fmt::format("k{}", number);
+  for (const std::string& key : used_keys_) {
     const auto listing =
         client.insist(roles_.primary, "GET", fmt::format("{}?versions&prefix={}", kMirrored, key));
     const auto found = servers_.s3.copies.find(key);

@@ -50,6 +50,7 @@ class RemoteWorkload {
   };
   void add_remote(SiteClient& client, std::string_view name, std::string_view kind,
                   std::string_view more) const;
+  std::string key_in_use(Rng& rng) const;
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
@@ -62,6 +63,7 @@ class RemoteWorkload {
   RemoteServers servers_;
   uint64_t writes_ = 0;
   std::map<std::string, Write> acknowledged_;     // in "mirrored", by version id
+  std::set<std::string> used_keys_;               // of that bucket
   std::set<std::string> deleted_;                 // version ids that a client has tried to delete
   std::map<std::string, std::string> checksums_;  // that clients have sent, by content
   bool was_promoted_ = false;

@@ -91,6 +91,20 @@ Status skip_own_events(Context& c) {
   return {};
 }
 
+// A fail-back can bring back a bucket that this site had deleted, before its events were trimmed.
+// The new row does not count them, so trimming them later would make its count wrap around.
+Status drop_events(Context& c, uint64_t incarnation) {
+  const std::string rows = c.keys.events(incarnation);
+  std::vector<std::pair<std::string, std::string>> left;
+  const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
+  for (; cursor->valid(); cursor->next())
+    left.emplace_back(cursor->key(), cursor->value());
+  DRUMLIN_TRY(cursor->status());
+  for (const auto& [key, value] : left)
+    c.rows.remove(key, value);
+  return {};
+}
+
 class Publisher {
  public:
   Publisher(Context& c, bool quiet) : c_(c), quiet_(quiet), names_(c.rows, c.keys) {}
@@ -204,6 +218,7 @@ class Publisher {
     }
     if (item) {
       if (!row || row->incarnation != item->incarnation) {
+        if (c_.state.level >= kEventOrigins) DRUMLIN_TRY(drop_events(c_, item->incarnation));
         row = BucketRow{item->incarnation};
         row->usage.since = row->retained.since = row->metadata.since = c_.index();
       }

@@ -1,6 +1,7 @@
 // One shard of a primary, and the same shard of its standby (shard/site/types.h).
 #include <gtest/gtest.h>
 
+#include "shard/invariants/row_owners.h"
 #include "shard/site/items.h"
 #include "shard/txn/codec.h"
 #include "tests/shard/replica.h"
@@ -69,6 +70,22 @@ class TwoSites : public testing::Test {
     primary_.run(
         AckFeed{"b", kIncarnation, "g", first.consumers.at(0).consumer.id, 0, first.through});
     ASSERT_EQ(awaited_events(primary_).size(), 2U);
+  }
+  // The standby gives up its own history, and compares itself with the primary.
+  void fail_back() {
+    standby_.run(SetSite{kRevision + 2, SiteRole::kStandby, kFirstEpoch, 2});
+    CompareItems compare{{kFirstEpoch, {}}, {}, {}, {}, {}, /*max_bytes=*/1, /*with_events=*/true};
+    for (uint64_t step = 0; step == 0 || !compare.after.empty(); ++step) {
+      ASSERT_LT(step, 10U);
+      const std::string bytes = primary_.shard.query(primary_.kv, encode_query(compare)).value();
+      SitePage page = decode_value<SitePage>(bytes, "").value();
+      for (SiteItem& item : page.items)
+        item.announced = page.announced;
+      standby_.run(Stage{kRevision + 2, page.items, {}, {page.last}, false, step});
+      compare.after = page.last;
+    }
+    while (standby_.run(Publish{kRevision + 2, {}, true, 1}).detail == Detail::kCut) {
+    }
   }
   static uint64_t write_in_new_term(Replica& site, WallTime time) {
     site.term = site.term + 1;
@@ -263,19 +280,22 @@ TEST_F(TwoSites, AComparisonLeavesExactlyTheEventsThatThePrimaryAwaits) {
   standby_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
   standby_.run(put("lost", "", kIncarnation, 2));
   ASSERT_EQ(awaited_events(standby_).size(), 1U);
-  standby_.run(SetSite{kRevision + 2, SiteRole::kStandby, kFirstEpoch, 2});
-  CompareItems compare{{kFirstEpoch, {}}, {}, {}, {}, {}, /*max_bytes=*/1, /*with_events=*/true};
-  for (uint64_t step = 0; step == 0 || !compare.after.empty(); ++step) {
-    ASSERT_LT(step, 10U);
-    const std::string bytes = primary_.shard.query(primary_.kv, encode_query(compare)).value();
-    SitePage page = decode_value<SitePage>(bytes, "").value();
-    for (SiteItem& item : page.items)
-      item.announced = page.announced;
-    standby_.run(Stage{kRevision + 2, page.items, {}, {page.last}, false, step});
-    compare.after = page.last;
-  }
-  while (standby_.run(Publish{kRevision + 2, {}, true, 1}).detail == Detail::kCut) {
-  }
+  fail_back();
+  EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
+}
+
+TEST_F(TwoSites, ABucketThatAFailBackRevivesHasNoEventsOfItsEarlierLife) {
+  record_three_events();
+  standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch, 1});
+  standby_.open_row();
+  standby_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
+  standby_.run(put("lost", "", kIncarnation, 2));
+  standby_.run(del("lost", kIncarnation, 2));
+  ASSERT_EQ(standby_.run(CloseRowIfEmpty{{"b", kIncarnation, 3}}).code, Code::kOk);
+  ASSERT_EQ(standby_.run(RemoveRow{"b", kIncarnation, 3}).code, Code::kOk);
+  ASSERT_EQ(standby_.run(InstallRow{"b", kIncarnation + 1, 1}).code, Code::kOk);
+  fail_back();
+  EXPECT_EQ(find_unowned_row(standby_.kv, standby_.shard.keys(), std::nullopt).value(), "");
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
