@@ -205,7 +205,10 @@ void draw_ops(Rng rng, const Scenario& scenario, Plan& plan) {
 // Every shard has three replicas at most, so more nodes add cost but few new cases.
 uint32_t draw_nodes(Rng& rng, const Scenario& scenario) {
   const auto drawn = static_cast<uint32_t>(rng.between(scenario.nodes_min, scenario.nodes_max));
-  return rng.chance(1, 3) ? std::clamp(3u, scenario.nodes_min, scenario.nodes_max) : drawn;
+  const bool is_three = rng.chance(1, 3);
+  // Most installations are single nodes, but aims, themes and hosts need more.
+  if (rng.stream("single").chance(1, 10)) return scenario.nodes_min;
+  return is_three ? std::clamp(3u, scenario.nodes_min, scenario.nodes_max) : drawn;
 }
 
 // Usually few shards, sometimes many, and rarely all 256, which give each node the load of a full

@@ -291,11 +291,11 @@ TEST_F(TwoSites, ABucketThatAFailBackRevivesHasNoEventsOfItsEarlierLife) {
   standby_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
   standby_.run(put("lost", "", kIncarnation, 2));
   standby_.run(del("lost", kIncarnation, 2));
-  ASSERT_EQ(standby_.run(CloseRowIfEmpty{{"b", kIncarnation, 3}}).code, Code::kOk);
-  ASSERT_EQ(standby_.run(RemoveRow{"b", kIncarnation, 3}).code, Code::kOk);
+  ASSERT_EQ(standby_.run(CloseRowIfEmpty{{"b", kIncarnation, 2}}).code, Code::kOk);
+  ASSERT_EQ(standby_.run(RemoveRow{"b", kIncarnation, 2}).code, Code::kOk);
   ASSERT_EQ(standby_.run(InstallRow{"b", kIncarnation + 1, 1}).code, Code::kOk);
   fail_back();
-  EXPECT_EQ(find_unowned_row(standby_.kv, standby_.shard.keys(), std::nullopt).value(), "");
+  EXPECT_EQ(check_row_owners(standby_.kv, standby_.shard.keys()).value(), "");
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
