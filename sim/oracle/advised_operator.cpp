@@ -101,6 +101,16 @@ ApiClient::Answer AdvisedOperator::run(ApiClient& client, uint32_t node,
   return answer;
 }
 
+// Whether the condition rightly asks for a machine that the plan does not have.
+bool AdvisedOperator::needs_another_host(const Condition& condition) const {
+  if (condition.id != "host_shared" || condition.next != "join a node on another host")
+    return false;
+  std::set<uint32_t> hosts;
+  for (const NodeId id : cluster_.registry().active())
+    hosts.insert(plan_.setup_of(static_cast<uint32_t>(id.value())).host);
+  return hosts.size() < cluster_.registry().copies();
+}
+
 void AdvisedOperator::repair(ApiClient& client) {
   uint32_t unanswered = 0;
   while (!repaired_) {
@@ -118,12 +128,13 @@ void AdvisedOperator::repair(ApiClient& client) {
     auto asked = static_cast<uint32_t>(client.rng.between(1, plan_.nodes));
     for (uint32_t i = 0; i < plan_.nodes && (!cluster_.running(asked) || is_gone(asked)); ++i)
       asked = 1 + (asked % plan_.nodes);
-    const auto conditions = ask_doctor(client, asked);
+    auto conditions = ask_doctor(client, asked);
     unanswered = conditions ? 0 : unanswered + 1;
     // A cluster that does not answer needs no advice.
     for (uint32_t node = 1; node <= plan_.nodes && unanswered >= 3; ++node)
       hardware_.start(node);
     if (!conditions) continue;
+    std::erase_if(*conditions, std::bind_front(&AdvisedOperator::needs_another_host, this));
     last_conditions_ = *conditions;
     tried_.clear();
     for (const Condition& condition : *conditions) {

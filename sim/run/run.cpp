@@ -224,9 +224,11 @@ class OneRun {
       site->cluster().boot_all(site->cluster().everybody());
     if (!has_only_site_clients()) s3_.prepare();
     if (site_clients_) site_clients_->prepare();
-    // Some faults replace a disk, which needs a cluster that has begun.
+    // Some faults replace a disk. The others then admit nobody unless they know its release.
     const auto has_begun = [](CheckedCluster* site) {
-      return site->plan().early != 0 || site->cluster().has_begun();
+      const Cluster& cluster = site->cluster();
+      return site->plan().early != 0 || (cluster.has_begun() && (site->plan().old_nodes != 0 ||
+                                                                 cluster.serves_all_features()));
     };
     return until(
         [&] { return s3_.done() && (!site_clients_ || std::ranges::all_of(sites_, has_begun)); },

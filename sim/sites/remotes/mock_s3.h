@@ -25,6 +25,7 @@ class MockS3 {
     std::map<std::string, std::string> query;
     http::Headers headers;
     std::string body;
+    bool is_late = false;
 
     static Request of(const http::RequestHead& head, std::string body);
   };
@@ -41,10 +42,12 @@ class MockS3 {
     std::string etag;  // empty: a delete marker
     std::string tags = {};
     std::string sha256 = {};  // if its PUT had one
+    bool is_late = false;     // it was written after its sender had given up
   };
   using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
 
   Reply apply(const Request& request);
+  uint64_t versions_made() const { return names_; }
 
   Bucket copies;
   Bucket tier;

@@ -1,6 +1,7 @@
 #include "sim/sites/remotes/servers.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "sim/runtime/process.h"
 #include "sim/workload/drills/read_request.h"
@@ -54,6 +55,19 @@ Status RemoteServers::before_request() {
   return Status(Code::kClosed);
 }
 
+MockS3::Reply RemoteServers::apply_s3(const MockS3::Request& request) {
+  const uint64_t versions = s3.versions_made();
+  MockS3::Reply reply = s3.apply(request);
+  if (request.is_late && s3.versions_made() != versions)
+    s3.copies.at(request.key).back().is_late = true;
+  if (request.bucket == kCopiesBucket && request.method != "GET" && request.method != "HEAD") {
+    on_copy_change(fmt::format("the destination answers {} {} {} of {} bytes with {} {:?}",
+                               request.method, request.key, request.query, request.body.size(),
+                               reply.status, reply.headers));
+  }
+  return reply;
+}
+
 MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
   const bool writes = request.method == "PUT" || request.method == "DELETE";
   if (strikes(Fault::kLossy, 6)) return MockS3::Reply::error(503, "SlowDown");
@@ -65,13 +79,14 @@ MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
   }
   // As behind a proxy that gives up, but has passed the request on.
   if (writes && request.bucket != kTierBucket && strikes(Fault::kLossy, 12)) {
+    request.is_late = true;
     runtime_.spawn("late request",
                    [this, request, delay = rng_.duration_between(1ms, kLatestRequest)] {
-                     if (runtime_.sleep_for(delay).ok()) s3.apply(request);
+                     if (runtime_.sleep_for(delay).ok()) apply_s3(request);
                    });
     return {504, "upstream timed out"};
   }
-  const MockS3::Reply reply = s3.apply(request);
+  const MockS3::Reply reply = apply_s3(request);
   return strikes(Fault::kLossy, 10) ? MockS3::Reply::error(500, "InternalError") : reply;
 }
 

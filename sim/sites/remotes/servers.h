@@ -38,6 +38,8 @@ class RemoteServers {
   MockS3 s3;
   Broker kafka;
   Broker nats;
+  // Called for each change of the copies, as a line for the log.
+  std::function<void(std::string_view)> on_copy_change;
   // Called when the request to delete an object of the tier arrives.
   std::function<void(const Endpoint& from, const std::string& name)> on_tier_delete;
 
@@ -48,6 +50,7 @@ class RemoteServers {
   // Fails if the connection is to be closed. Yields.
   Status before_request();
   Status serve_s3(Stream& stream);
+  MockS3::Reply apply_s3(const MockS3::Request& request);
   MockS3::Reply answer_s3(MockS3::Request request);
   // mock_brokers.cpp
   Status serve_kafka(Stream& stream, uint32_t broker);

@@ -90,6 +90,7 @@ void each_relocation(const kv::View& view, const shard::Keys& keys,
 RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
     : pair_(pair), roles_(roles), servers_(pair.world()) {
   servers_.on_tier_delete = std::bind_front(&RemoteWorkload::judge_delete, this);
+  servers_.on_copy_change = std::bind_front(&Cluster::log_event, &pair.cluster(0));
 }
 
 void RemoteWorkload::add_remote(SiteClient& client, std::string_view name, std::string_view kind,
@@ -249,6 +250,19 @@ void RemoteWorkload::await_deliveries(SiteClient& client) const {
   }
 }
 
+// The limits of decision 103: the source no longer has anything by which to recognise the copy.
+bool RemoteWorkload::may_stay_on_top(const MockS3::Version& top,
+                                     const std::vector<XmlElement>& versions) const {
+  const bool has_gaps = pair_.plan().gaps != 0;
+  if (was_promoted_ && has_gaps && versions.empty()) return true;
+  const auto is_its_source = [&](const XmlElement& version) {
+    return top.etag.empty() ? version.name == "DeleteMarker"
+                            : version.get("ETag") == '"' + top.etag + '"';
+  };
+  return top.is_late && (was_promoted_ || has_gaps) &&
+         std::ranges::none_of(versions, is_its_source);
+}
+
 void RemoteWorkload::judge_copies(SiteClient& client) {
   const auto wrong = [&](const XmlElement& version, std::string_view what) {
     pair_.verdict().safety("replication", fmt::format("{} {}", target_of_version(version), what));
@@ -261,6 +275,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
         found == servers_.s3.copies.end() ? MockS3::Bucket::mapped_type() : found->second;
     auto copy = copies.rbegin();
     const std::vector<XmlElement> versions = versions_in(listing);
+    if (copy != copies.rend() && may_stay_on_top(*copy, versions)) continue;
     pair_.verdict().evaluated("remotes");
     const bool is_deleted = versions.empty() || versions.front().name == "DeleteMarker";
     if (is_deleted && copy != copies.rend() && !copy->etag.empty())

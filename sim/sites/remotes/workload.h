@@ -13,6 +13,7 @@
 
 #include "sim/sites/client.h"
 #include "sim/sites/remotes/servers.h"
+#include "xml/element.h"
 
 namespace drumlin::sim {
 
@@ -54,6 +55,7 @@ class RemoteWorkload {
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
+  bool may_stay_on_top(const MockS3::Version& top, const std::vector<XmlElement>& versions) const;
   void judge_copies(SiteClient& client);
   void judge_events(std::string_view name, const RemoteServers::Broker& broker) const;
   void judge_delete(const Endpoint& from, const std::string& name);
