@@ -167,7 +167,8 @@ bool FileCensus::can_finish(Cluster::Nodes set) const {
   }
   const placement::Nodes active = registry.active();
   const coding::Scheme scheme = registry.coding.scheme;
-  return std::ranges::all_of(active, is_present) && active.size() * scheme.parity >= scheme.slots();
+  return std::ranges::all_of(active, is_present) &&
+         plan_.hosts_among(active) * scheme.parity >= scheme.slots();
 }
 
 std::string FileCensus::unfinished(const ShardBodies& bodies, Cluster::Nodes set) const {

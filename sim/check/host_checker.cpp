@@ -118,8 +118,10 @@ std::string HostChecker::unsettled() const {
     // A drain waits while no other host can take its replicas.
     if (!std::ranges::includes(active, members)) continue;
     const size_t wanted = shard == 0 && hosts >= 5 && registry.factor > 1 ? 5 : registry.copies();
-    // Shard 0 keeps five voters when it has too few hosts for them later.
-    const bool has_enough = shard == 0 ? members.size() >= wanted : members.size() == wanted;
+    // Shard 0 keeps five voters when it has too few hosts for them later. Founders may keep more
+    // copies than there are hosts, but a lost one of these is not rebuilt.
+    const bool has_enough =
+        members.size() >= std::min(wanted, hosts) && (shard == 0 || members.size() <= wanted);
     if (!has_enough || by_host(members).size() < std::min(members.size(), hosts)) {
       return fmt::format("shard {} has {}, with {} copies and {} hosts", shard,
                          to_string(cluster_.raft().members(GroupId(shard))), wanted, hosts);

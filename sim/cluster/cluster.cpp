@@ -165,7 +165,12 @@ std::optional<WallTime> Cluster::goes_by(uint32_t node) {
   const replica::ReplicaSet* const replicas = slot.node->parts().replicas.get();
   if (replicas == nullptr) return std::nullopt;
   const replica::ClusterTime::Now now = replicas->clocks()->now();
-  const size_t members = slot.node->parts().peers.all().size() + 1;
+  size_t members = slot.node->parts().peers.all().size() + 1;
+  // The nodes of a host have one vote, once this node knows that they share it.
+  std::set<std::string> hosts;
+  for (const auto& [id, record] : slot.node->parts().registry->get().nodes) {
+    if (!record.host.empty() && !hosts.insert(record.host).second) --members;
+  }
   clocks_.knows_members(NodeId(node), members);
   clocks_.goes_by(NodeId(node), now.time, now.clocks);
   if (now.sure && 2 * now.clocks > members) clocks_.confirmed(NodeId(node));

@@ -103,12 +103,12 @@ ApiClient::Answer AdvisedOperator::run(ApiClient& client, uint32_t node,
 
 // Whether the condition rightly asks for a machine that the plan does not have.
 bool AdvisedOperator::needs_another_host(const Condition& condition) const {
-  if (condition.id != "host_shared" || condition.next != "join a node on another host")
-    return false;
-  std::set<uint32_t> hosts;
-  for (const NodeId id : cluster_.registry().active())
-    hosts.insert(plan_.setup_of(static_cast<uint32_t>(id.value())).host);
-  return hosts.size() < cluster_.registry().copies();
+  const placement::Registry& registry = cluster_.registry();
+  if (!plan_.has_hosts() || plan_.hosts_among(registry.active()) >= registry.copies()) return false;
+  // While a node leaves, the operator can still give up its drain.
+  const bool all_stay = registry.active().size() == registry.nodes.size();
+  return (condition.id == "host_shared" && condition.next == "join a node on another host") ||
+         (all_stay && (condition.id == "copies_missing" || condition.id == "moves_stuck"));
 }
 
 void AdvisedOperator::repair(ApiClient& client) {

@@ -206,7 +206,9 @@ class Examination {
     may("coding_degraded", some_away && !truth_.knows_bodies());
     const bool some_leave = registry.active().size() < registry.nodes.size();
     may("node_drained", some_leave);
-    may("moves_stuck", some_leave || some_away);
+    const bool lacks_hosts =
+        plan_.has_hosts() && plan_.hosts_among(registry.active()) < registry.copies();
+    may("moves_stuck", some_leave || some_away || lacks_hosts);
     may("catalogue_copies_missing", some_away);
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
@@ -214,6 +216,8 @@ class Examination {
     may("clock_wrong", plan_.has(FaultKind::kClock));
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));
     may("host_shared", plan_.has_hosts());
+    // A node shows its last failure to read a tier for five minutes.
+    may("remote_failing", plan_.remotes != 0);
     const Machine& machine = cluster_.machine(node_);
     may("drive_not_used",
         machine.drives().ever_troubled() || plan_.oracle + plan_.final_repair > 0);

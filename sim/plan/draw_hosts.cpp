@@ -1,6 +1,7 @@
 #include "sim/plan/draw_hosts.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 
 #include "sim/plan/draw_faults.h"
@@ -55,6 +56,13 @@ void draw_hosts(Rng rng, const Scenario& scenario, Plan& plan) {
       nodes |= setup.host == host ? 1U << (setup.node - 1) : 0;
     if (wants(scenario, word_of(kind))) strike_together(plan, kind, nodes, at, length);
   }
+}
+
+size_t Plan::hosts_among(const std::set<NodeId>& ids) const {
+  std::set<uint32_t> hosts;
+  for (const NodeId id : ids)
+    hosts.insert(setup_of(static_cast<uint32_t>(id.value())).host);
+  return has_hosts() ? hosts.size() : ids.size();
 }
 
 void strike_together(Plan& plan, FaultKind kind, uint32_t nodes, uint32_t at_ms,

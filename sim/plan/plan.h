@@ -20,11 +20,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
+#include "base/strong_id.h"
 
 namespace drumlin::sim {
 
@@ -405,6 +407,8 @@ struct Plan {
   // Whether the clients of sim/sites work. Without `ops` they are the only ones.
   bool has_site_clients() const { return !standby.empty() || remotes != 0; }
   bool has_hosts() const { return setup_of(1).host != 0; }
+  // Without hosts each node is one.
+  size_t hosts_among(const std::set<NodeId>& ids) const;
 
   // Buckets that come and go, numbered after the permanent ones. If the number per owner is
   // limited, there are more than an owner may have.

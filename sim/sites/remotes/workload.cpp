@@ -254,7 +254,7 @@ void RemoteWorkload::await_deliveries(SiteClient& client) const {
 bool RemoteWorkload::may_stay_on_top(const MockS3::Version& top,
                                      const std::vector<XmlElement>& versions) const {
   const bool has_gaps = pair_.plan().gaps != 0;
-  if (was_promoted_ && has_gaps && versions.empty()) return true;
+  if (may_keep_lost_changes() && versions.empty()) return true;
   const auto is_its_source = [&](const XmlElement& version) {
     return top.etag.empty() ? version.name == "DeleteMarker"
                             : version.get("ETag") == '"' + top.etag + '"';
@@ -293,7 +293,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
       if (is_current && (copy == copies.rend() || copy->bytes != got.body))
         return wrong(version, "is not the current version at the destination");
       copy = std::find_if(copy, copies.rend(), [&](const MockS3::Version& each) {
-        return each.bytes == got.body && each.tags == wanted_tags;
+        return each.bytes == got.body && (each.tags == wanted_tags || may_keep_lost_changes());
       });
       if (copy == copies.rend()) return wrong(version, "has no copy with its tags in its place");
       const auto checksum = checksums_.find(got.body);

@@ -55,6 +55,8 @@ class RemoteWorkload {
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
+  // Those of a former primary are undone by events, which a gap can drop.
+  bool may_keep_lost_changes() const { return was_promoted_ && pair_.plan().gaps != 0; }
   bool may_stay_on_top(const MockS3::Version& top, const std::vector<XmlElement>& versions) const;
   void judge_copies(SiteClient& client);
   void judge_events(std::string_view name, const RemoteServers::Broker& broker) const;
