@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 #include <utility>
 
 #include "node/parts.h"
@@ -21,6 +22,18 @@ bool has_all_hosts(const placement::Registry& registry) {
 }
 
 }  // namespace
+
+bool needs_another_host(const Cluster& cluster, const node::health::Condition& condition) {
+  const placement::Registry& registry = cluster.registry();
+  std::set<std::string> hosts;
+  for (const NodeId id : registry.active())
+    hosts.insert(cluster.config(static_cast<uint32_t>(id.value())).host);
+  if (hosts.contains("") || hosts.size() >= registry.copies()) return false;
+  // While a node leaves, the operator can still give up its drain.
+  const bool all_stay = registry.active().size() == registry.nodes.size();
+  return (condition.id == "host_shared" && condition.next == "join a node on another host") ||
+         (all_stay && (condition.id == "copies_missing" || condition.id == "moves_stuck"));
+}
 
 HostChecker::HostChecker(World& world, const Plan& plan, Cluster& cluster)
     : world_(world), plan_(plan), cluster_(cluster) {

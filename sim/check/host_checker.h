@@ -6,9 +6,13 @@
 #include <map>
 #include <string>
 
+#include "node/health/condition.h"
 #include "sim/cluster/cluster.h"
 
 namespace drumlin::sim {
+
+// Whether the condition rightly asks for a machine that the plan does not have.
+bool needs_another_host(const Cluster& cluster, const node::health::Condition& condition);
 
 class HostChecker {
  public:

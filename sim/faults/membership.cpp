@@ -33,12 +33,15 @@ std::string token_in(const std::string& answer) {
   return boost::json::parse(answer).at("token").as_string().c_str();
 }
 
-// A restart of shard 0 may lose its last writes. The refusal of the join then asks for a new token.
-bool has_lost_token(World& world, const Cluster& cluster, uint32_t node) {
+// A restart of shard 0 may lose its last writes, and a node with a wrong clock may issue a token that
+// has expired. The refusal of the join then asks for a new token.
+bool has_lost_token(World& world, const Plan& plan, const Cluster& cluster, uint32_t node) {
   const std::string& token = cluster.config(node).join_token;
-  return !token.empty() && world.chaos().probes().contains("replica.restarted") &&
+  return !token.empty() &&
+         (world.chaos().probes().contains("replica.restarted") || plan.has(FaultKind::kClock)) &&
          std::ranges::none_of(cluster.registry().tokens, [&](const auto& each) {
-           return token.starts_with(fmt::format("{:016x}", each.first));
+           return token.starts_with(fmt::format("{:016x}", each.first)) &&
+                  each.second.expires > world.true_time();
          });
 }
 
@@ -120,7 +123,7 @@ void MembershipFaults::join(ApiClient& client, uint32_t node, bool with_token) {
   cluster_.let_join(node, token);
   world_.at(world_.now(), [this, node] { cluster_.boot(node); });
   while (!cluster_.has_joined(node)) {
-    if (has_lost_token(world_, cluster_, node) &&
+    if (has_lost_token(world_, plan_, cluster_, node) &&
         command(client, "POST", "/v1/cluster/tokens", &token))
       cluster_.let_join(node, token_in(token));
     client.runtime.sleep_for(kOperatorPause).ignore();

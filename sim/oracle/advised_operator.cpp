@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "base/text/text.h"
+#include "sim/check/host_checker.h"
 #include "wal/superblock.h"
 
 namespace drumlin::sim {
@@ -101,16 +102,6 @@ ApiClient::Answer AdvisedOperator::run(ApiClient& client, uint32_t node,
   return answer;
 }
 
-// Whether the condition rightly asks for a machine that the plan does not have.
-bool AdvisedOperator::needs_another_host(const Condition& condition) const {
-  const placement::Registry& registry = cluster_.registry();
-  if (!plan_.has_hosts() || plan_.hosts_among(registry.active()) >= registry.copies()) return false;
-  // While a node leaves, the operator can still give up its drain.
-  const bool all_stay = registry.active().size() == registry.nodes.size();
-  return (condition.id == "host_shared" && condition.next == "join a node on another host") ||
-         (all_stay && (condition.id == "copies_missing" || condition.id == "moves_stuck"));
-}
-
 void AdvisedOperator::repair(ApiClient& client) {
   uint32_t unanswered = 0;
   while (!repaired_) {
@@ -134,7 +125,8 @@ void AdvisedOperator::repair(ApiClient& client) {
     for (uint32_t node = 1; node <= plan_.nodes && unanswered >= 3; ++node)
       hardware_.start(node);
     if (!conditions) continue;
-    std::erase_if(*conditions, std::bind_front(&AdvisedOperator::needs_another_host, this));
+    std::erase_if(*conditions,
+                  [&](const Condition& each) { return needs_another_host(cluster_, each); });
     last_conditions_ = *conditions;
     tried_.clear();
     for (const Condition& condition : *conditions) {

@@ -81,7 +81,6 @@ class AdvisedOperator {
 
   // advised_operator.cpp
   void repair(ApiClient& client);
-  bool needs_another_host(const node::health::Condition& condition) const;
   void give_up_drains(ApiClient& client, uint32_t asked);
   bool has_verified_all(ApiClient& client);
   void follow(ApiClient& client, uint32_t asked, const node::health::Condition& condition);

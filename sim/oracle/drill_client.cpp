@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "node/health/condition.h"
+#include "sim/check/host_checker.h"
 
 namespace drumlin::sim {
 
@@ -55,8 +56,8 @@ bool DrillClient::is_healthy() {
   const boost::json::value health = boost::json::parse(answer.body);
   const auto conditions = node::health::conditions_from_json(health.at("conditions")).value();
   // After a restart a node warns of a drive that was removed, but is still in its settings.
-  return std::ranges::all_of(conditions, [](const node::health::Condition& each) {
-    return each.severity == node::health::Severity::kNotice ||
+  return std::ranges::all_of(conditions, [&](const node::health::Condition& each) {
+    return each.severity == node::health::Severity::kNotice || needs_another_host(cluster_, each) ||
            (each.id == "drive_not_used" && each.effect == "none");
   });
 }

@@ -162,7 +162,9 @@ void draw_ops(Rng rng, const Scenario& scenario, Plan& plan) {
     op.think_ms = static_cast<uint32_t>(rng.chance(1, 2) ? rng.below(8) : rng.below(4 * think));
     if (scenario.bursts != 0) {
       const bool first = i / plan.clients % kBurst == 0;
-      op.think_ms = first ? (kBurst - 1) * think : op.think_ms % 4;
+      // With few operations for each client, the first burst must still come in time.
+      const uint32_t pause = std::min((kBurst - 1) * think, plan.duration_ms * 4 / 5);
+      op.think_ms = first ? pause : op.think_ms % 4;
     }
     op.node = static_cast<uint32_t>(rng.between(1, plan.nodes));
     op.kind = mix.pick(rng);

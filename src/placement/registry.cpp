@@ -177,8 +177,9 @@ size_t Registry::copies() const {
     if (node.state == NodeRecord::State::kDead) counted.insert(id);
   }
   size_t out = one_per_host(counted).size();
-  for (const ShardRecord& shard : shards)
-    out = std::max(out, shard.voters.size());
+  // Shard 0 may have more voters than the cluster has copies.
+  for (size_t shard = shards.size() > 1 ? 1 : 0; shard < shards.size(); ++shard)
+    out = std::max(out, shards[shard].voters.size());
   return std::min<size_t>(out, factor);
 }
 

@@ -41,6 +41,14 @@ TEST(Hosts, TheCopiesFollowTheHosts) {
   expect_hosts(on_hosts(1, "aaaabc"), "abc");
 }
 
+TEST(Hosts, TheFiveVotersOfShardZeroAreNoCopiesOfOtherShards) {
+  MovingCluster cluster = on_hosts(5, "abcde");
+  ASSERT_EQ(cluster.registry.shards[0].voters.size(), 5U);
+  cluster.registry.nodes.at(NodeId(5)).host = "a";
+  cluster.registry.factor = 5;
+  EXPECT_EQ(cluster.registry.copies(), 4U);
+}
+
 TEST(Hosts, FoundersAreSeparatedWithoutBalancing) {
   expect_hosts(on_hosts(6, "aabbcc"), "abc");
 }
