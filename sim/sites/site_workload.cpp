@@ -204,6 +204,11 @@ void SiteWorkload::promote_at_once() {
 void SiteWorkload::reached(uint32_t machine, std::string_view probe) {
   const SitePair::Place place{site_of_machine(machine), node_on_machine(machine)};
   if (probe == "site.fenced_read") pair_.note_fenced_read(place);
+  if (probe == "site.lost_data" && !world_.chaos().probes().contains("replica.restarted")) {
+    pair_.verdict().safety(
+        "lost",
+        fmt::format("site {} has lost a part of its copy, but no shard was restarted", place.site));
+  }
   const auto aimed = std::ranges::find(aims_, probe, &SiteStep::probe);
   if (aimed == aims_.end() || aimed->skip-- > 0) return;
   world_.at(world_.now(), [this, place, stage = stage_, aim = *aimed] {

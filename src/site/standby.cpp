@@ -70,7 +70,7 @@ class Standby {
     };
     if ((moment.exists() || moment.publishing) &&
         !std::ranges::equal(states, s_.site.cut.shards, has_cut)) {
-      c_.runtime.probe("never.site_lost_data");  // the simulator's sites lose none
+      c_.runtime.probe("site.lost_data");
       c_.observer.log.warn("site",
                            "a shard has lost data: the standby has no complete copy any more");
       DRUMLIN_TRY(s_.change(
