@@ -33,8 +33,8 @@ std::string token_in(const std::string& answer) {
   return boost::json::parse(answer).at("token").as_string().c_str();
 }
 
-// A restart of shard 0 may lose its last writes, and a node with a wrong clock may issue a token that
-// has expired. The refusal of the join then asks for a new token.
+// A restart of shard 0 may lose its last writes, and a node with a wrong clock may issue a token
+// that has expired. The refusal of the join then asks for a new token.
 bool has_lost_token(World& world, const Plan& plan, const Cluster& cluster, uint32_t node) {
   const std::string& token = cluster.config(node).join_token;
   return !token.empty() &&

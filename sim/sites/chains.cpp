@@ -13,7 +13,7 @@ namespace json = boost::json;
 
 constexpr uint32_t kValueKeys = kChainKeys - 2;  // the others are objects
 constexpr uint32_t kSiteAccounts = 8;
-constexpr Duration kStartPatience = 2s;
+constexpr Duration kStartTimeout = 2s;
 
 std::string target_of_key(uint32_t chain, uint32_t key) {
   const std::string_view place = key < kValueKeys    ? "kv/chains"
@@ -142,7 +142,7 @@ void ChainClients::write_at_starting_node(SiteClient& client) const {
   const uint32_t node = pair_.any_member(site, client.rng);
   Cluster& cluster = pair_.cluster(site);
   if (cluster.running(node)) return;
-  const Instant end = pair_.world().now() + kStartPatience;
+  const Instant end = pair_.world().now() + kStartTimeout;
   const std::string target = fmt::format("/v1/kv/{}/stray", kMarksNamespace);
   for (; pair_.world().now() < end; client.pause(10ms)) {
     const uint64_t tenure = roles_.tenure.at(site);

@@ -265,8 +265,11 @@ Result<Remains> ShardRecovery::gather(const Plan& plan) {
   }
   DRUMLIN_ASSIGN(out.own_key, find_own_key(plan));
   DRUMLIN_TRY(find_catalogue(plan, out));
-  if (plan.restarts_catalogue() && !plan.restarts.front().lossless)
+  if (plan.restarts_catalogue() && !plan.restarts.front().lossless) {
     out.differences = shard::reconcile(out.catalogue, out.shards);
+    if (!out.own_key.empty())
+      shard::add_bucket_of_own_key(out.catalogue, plan.restarts.front().index);
+  }
   return out;
 }
 

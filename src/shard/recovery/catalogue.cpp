@@ -9,6 +9,7 @@
 #include "shard/large/codec.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
+#include "shard/recovery/own_key.h"
 #include "shard/recovery/settings.h"
 #include "shard/state.h"
 #include "shard/users/codec.h"
@@ -177,6 +178,15 @@ Result<Contents> decode_contents(std::string_view bytes) {
 
 uint32_t partition_in(std::string_view bucket, uint32_t shard, uint32_t shards) {
   return (shard + shards - shard_of_partition(bucket, 0, shards)) % shards;
+}
+
+void add_bucket_of_own_key(Catalogue& catalogue, uint64_t index) {
+  if (std::ranges::count(catalogue.buckets, kOwnKeyBucket, &BucketRecord::name) != 0) return;
+  catalogue.buckets.push_back({.name = std::string(kOwnKeyBucket),
+                               .incarnation = index,
+                               .epoch = 1,
+                               .state = BucketState::kActive,
+                               .created = catalogue.date});
 }
 
 Differences reconcile(Catalogue& catalogue, const std::vector<std::optional<Contents>>& shards) {

@@ -68,6 +68,10 @@ struct Differences {
 // `shards`: of each shard of the cluster; nothing if it has no copy left.
 Differences reconcile(Catalogue& catalogue, const std::vector<std::optional<Contents>>& shards);
 
+// A node may have the own key (own_key.h) in memory, although no catalogue or row of its bucket is
+// left. Adds a record if there is none. `index`: of the restart of shard 0, which no bucket has.
+void add_bucket_of_own_key(Catalogue& catalogue, uint64_t index);
+
 // The number of the bucket's partition in that shard. The bucket may have fewer partitions.
 uint32_t partition_in(std::string_view bucket, uint32_t shard, uint32_t shards);
 

@@ -121,6 +121,14 @@ TEST_F(Reconcile, ABucketThatTheCopyLacksGetsARecord) {
   EXPECT_EQ(catalogue.buckets[2].state, BucketState::kActive);
 }
 
+TEST_F(Reconcile, TheOwnKeyGetsABucketOnlyIfItHasNone) {
+  add_bucket_of_own_key(catalogue, 70);
+  add_bucket_of_own_key(catalogue, 80);
+  ASSERT_EQ(catalogue.buckets.size(), 1U);
+  EXPECT_EQ(catalogue.buckets[0].incarnation, 70U);
+  EXPECT_EQ(catalogue.buckets[0].state, BucketState::kActive);
+}
+
 TEST_F(Reconcile, OlderSettingsDeleteNoObject) {
   catalogue.buckets = {active_record("b", 3, 2, 16)};
   catalogue.buckets[0].configuration = {{"lifecycle", "expire all"}, {"policy", "deny"}};
