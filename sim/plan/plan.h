@@ -395,8 +395,8 @@ struct Plan {
   // Schedules of single parts, played first (sim/rigs/rig.h): this many drawn from the seed for
   // Raft cores, and fewer for other parts, and the one with these commands for this part.
   uint32_t schedules = 0;
-  // Only in plans of earlier releases: so many drawn plans with a standby, with remotes and with
-  // hosts are run first (old_schedules.h).
+  // Settings of earlier releases. Each is the number of generated plans with a standby, remotes or
+  // hosts that run before this plan (old_schedules.h).
   uint32_t site_schedules = 0;
   uint32_t remote_schedules = 0;
   uint32_t host_schedules = 0;

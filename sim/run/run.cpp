@@ -224,7 +224,8 @@ class OneRun {
       site->cluster().boot_all(site->cluster().everybody());
     if (!has_only_site_clients()) s3_.prepare();
     if (site_clients_) site_clients_->prepare();
-    // Some faults replace a disk. The others then admit nobody unless they know its release.
+    // A fault may wipe a disk at once. No node could then join, unless the cluster has already
+    // recorded the feature level of the wiped node.
     const auto has_begun = [](CheckedCluster* site) {
       const Cluster& cluster = site->cluster();
       return site->plan().early != 0 || (cluster.has_begun() && (site->plan().old_nodes != 0 ||

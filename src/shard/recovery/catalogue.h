@@ -69,7 +69,8 @@ struct Differences {
 Differences reconcile(Catalogue& catalogue, const std::vector<std::optional<Contents>>& shards);
 
 // A node may have the own key (own_key.h) in memory, although no catalogue or row of its bucket is
-// left. Adds a record if there is none. `index`: of the restart of shard 0, which no bucket has.
+// left. Adds that bucket's record if it is missing. `index`, the log index at which shard 0
+// restarts, becomes the bucket's incarnation, because no other bucket was created at that index.
 void add_bucket_of_own_key(Catalogue& catalogue, uint64_t index);
 
 // The number of the bucket's partition in that shard. The bucket may have fewer partitions.
