@@ -31,8 +31,8 @@ bool needs_another_host(const Cluster& cluster, const node::health::Condition& c
   if (hosts.contains("") || hosts.size() >= registry.copies()) return false;
   // While a node leaves, the operator can still give up its drain.
   const bool all_stay = registry.active().size() == registry.nodes.size();
-  return (condition.id == "host_shared" && condition.next == "join a node on another host") ||
-         (all_stay && (condition.id == "copies_missing" || condition.id == "moves_stuck"));
+  return condition.next == "join a node on another host" &&
+         (all_stay || condition.id == "host_shared");
 }
 
 HostChecker::HostChecker(World& world, const Plan& plan, Cluster& cluster)

@@ -134,17 +134,39 @@ void node_unreachable(const Facts& facts, Findings& out) {
   }
 }
 
+constexpr char kJoinAnotherHost[] = "join a node on another host";
+
+// Founders may share a host, but a lost copy is rebuilt only on a host that has none.
+bool lacks_hosts(const placement::Registry& registry) {
+  return registry.has_hosts() && registry.active_hosts() < registry.copies();
+}
+
+std::string missing_host_text(const placement::Registry& registry) {
+  return fmt::format(
+      "; {} copies need as many active hosts, and there {}", registry.copies(),
+      registry.active_hosts() == 1 ? "is 1" : fmt::format("are {}", registry.active_hosts()));
+}
+
 void copies_missing(const Facts& facts, Findings& out) {
   const size_t wanted = facts.registry->copies();
   const auto shards = std::ranges::count_if(facts.replicas, [wanted](const auto& each) {
     return each.second.copies != 0 && each.second.copies < wanted;
   });
   if (shards == 0) return;
+  // A shard that has a place for each copy only waits for them to be filled.
+  const auto lacks_place = [&](const auto& each) {
+    return each.second.copies != 0 && each.second.copies < wanted &&
+           facts.registry->shards.at(each.first).target.all().size() < wanted;
+  };
+  const bool needs_host =
+      lacks_hosts(*facts.registry) && std::ranges::any_of(facts.replicas, lacks_place);
   out.push_back(
-      {fmt::format("{} of the shards that this node leads have fewer than {} good copies", shards,
-                   wanted),
+      {fmt::format("{} of the shards that this node leads have fewer than {} good copies{}", shards,
+                   wanted, needs_host ? missing_host_text(*facts.registry) : ""),
        "none, but the next failure may stop these shards",
-       next_for_absent_nodes(facts, "keep all nodes running while the copies are filled")});
+       next_for_absent_nodes(facts, needs_host
+                                        ? kJoinAnotherHost
+                                        : "keep all nodes running while the copies are filled")});
 }
 
 void catalogue_copies_missing(const Facts& facts, Findings& out) {
@@ -199,12 +221,17 @@ void moves_stuck(const Facts& facts, Findings& out) {
   std::string next =
       "a move needs a leader, and another node that is up and below 85 % full: start the nodes "
       "that are down, or join one with `drumlin admin token`";
+  if (lacks_hosts(registry)) {
+    next = kJoinAnotherHost;
+    if (!facts.away.empty()) next += ", or start the nodes that are down";
+  }
   for (const auto& [id, node] : registry.nodes) {
     if (node.state == NodeState::kDraining && !facts.away.contains(id))
       next += fmt::format(". To keep node {0} instead: `drumlin admin resume {0}`", id.value());
   }
   out.push_back({counted(unplaced, "shard", "shards") +
-                     " should leave a node or get more copies, and no move is planned",
+                     " should leave a node or get more copies, and no move is planned" +
+                     (lacks_hosts(registry) ? missing_host_text(registry) : ""),
                  "none, but a drain does not end", std::move(next)});
 }
 
@@ -239,7 +266,7 @@ void host_shared(const Facts& facts, Findings& out) {
                    "none, but the loss of that host may stop or lose these shards",
                    registry.active_hosts() >= registry.copies()
                        ? "keep all nodes running while the copies move"
-                       : "join a node on another host"});
+                       : kJoinAnotherHost});
   }
   const coding::Scheme scheme = registry.coding.scheme;
   if (scheme.data == 0 || registry.active_hosts() >= placement::nodes_needed(scheme)) return;

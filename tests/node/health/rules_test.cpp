@@ -359,6 +359,19 @@ TEST(HealthRules, ANodeThatIsDownAndDrainedNeedNotStart) {
   }
 }
 
+TEST(HealthRules, ACopyWithoutAHostAsksForAnotherHost) {
+  WellNode node;
+  for (auto& [id, record] : node.registry.nodes)
+    record.host = id == NodeId(1) ? "a" : "b";
+  node.facts.replicas[0].copies = 2;
+  EXPECT_PRED2(says, node.condition("copies_missing").next, "while the copies are filled");
+  node.registry.shards[0].retarget({ids({1, 2}), {}});
+  for (const char* const id : {"copies_missing", "moves_stuck"}) {
+    EXPECT_PRED2(says, node.condition(id).cause, "3 copies need as many active hosts");
+    EXPECT_EQ(node.condition(id).next, "join a node on another host");
+  }
+}
+
 TEST(HealthRules, AnUnfinishedJoinWaitsForShardZero) {
   WellNode node;
   node.registry.nodes[NodeId(4)].state = NodeState::kJoining;
