@@ -125,11 +125,8 @@ void AdvisedOperator::repair(ApiClient& client) {
     for (uint32_t node = 1; node <= plan_.nodes && unanswered >= 3; ++node)
       hardware_.start(node);
     if (!conditions) continue;
-    // A node shows its last failure to read a tier for five minutes. The checkers of the remotes
-    // require that all is delivered.
-    std::erase_if(*conditions, [&](const Condition& each) {
-      return needs_another_host(cluster_, each) || each.id == "remote_failing";
-    });
+    std::erase_if(*conditions,
+                  [&](const Condition& each) { return needs_another_host(cluster_, each); });
     last_conditions_ = *conditions;
     tried_.clear();
     for (const Condition& condition : *conditions) {

@@ -216,8 +216,6 @@ class Examination {
     may("clock_wrong", plan_.has(FaultKind::kClock));
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));
     may("host_shared", plan_.has_hosts());
-    // A node shows its last failure to read a tier for five minutes.
-    may("remote_failing", plan_.remotes != 0);
     const Machine& machine = cluster_.machine(node_);
     may("drive_not_used",
         machine.drives().ever_troubled() || plan_.oracle + plan_.final_repair > 0);

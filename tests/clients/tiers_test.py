@@ -263,6 +263,8 @@ class BadDays(WithTiers):
         self.refused("ServiceUnavailable", self.world.s3(retries=1).get_object, Bucket="data", Key="k")
         self.assertTrue(self.remote("COLD")["error"])
         wait_for("status names the tier", lambda: "remote_failing" in self.conditions(), 20)
+        self.minio.start()
+        wait_for("the error ends without a read", lambda: not self.remote("COLD").get("error"), 40)
 
     def test_a_lost_object_is_an_error_until_it_is_back(self) -> None:
         self.start_with_tier()

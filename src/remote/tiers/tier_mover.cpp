@@ -181,7 +181,7 @@ Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
   if (!entry) entry = c_.directory.find(tier);
   if (!entry || entry->record.kind != shard::Remote::Kind::kTier || entry->record.paused) return {};
   const Status found = check_stored(c_, shard, row, *entry);
-  reader_.note_outcome(tier, found);
+  reader_.note_outcome(*row.stored, found);
   if (found.is(Code::kCorrupt)) return note_failure(tier, shard, row, found);
   return is_refusal(found) ? Status() : found;
 }
@@ -221,7 +221,7 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
   } else if (auto unknown = find_unknown_object(c_, tier); unknown.ok()) {
     unknown_objects_[tier] = std::move(*unknown);
   }
-  // Status shows only a recent error, and a tier whose keys were revoked must not seem healthy.
+  // The bodies that the tier has refused to show are not checked yet.
   const Duration rest = reader_.error_of(tier).empty()
                             ? c_.settings.day
                             : std::min(c_.settings.day, kScrubAfterRefusal);

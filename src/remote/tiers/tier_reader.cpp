@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace drumlin::remote {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr uint64_t kReadAheadBytes = 8U << 20U;  // of one request
 constexpr size_t kMaxAheadBytes = 64U << 20U;    // both of those that come, and of those that wait
 constexpr Duration kSilentAfter = 1s;
 constexpr size_t kMaxWaitingIfSilent = 8;
-constexpr Duration kErrorShownFor = 5min;
+constexpr uint32_t kMaxRetryFactor = 16;  // of Settings::first_retry
 
 }  // namespace
 
@@ -52,7 +54,7 @@ Result<Blob> TierReader::read(const shard::Relocation& row,
   ++health.waiting;
   Result<Blob> bytes = take_or_fetch(row, read);
   --health.waiting;
-  note_outcome(tier, bytes.status());
+  note_outcome(*row.stored, bytes.status());
   if (bytes.ok()) return bytes;
   c_.count_error(tier);
   c_.observer.log.warn("tier", "a body cannot be read",
@@ -123,18 +125,46 @@ void TierReader::keep(Chunk chunk, Blob bytes) {
   }
 }
 
-void TierReader::note_outcome(const std::string& tier, const Status& outcome) {
-  Health& health = health_[tier];
-  const bool has_answered = outcome.ok() || outcome.is(Code::kCorrupt);
-  health.failure = has_answered ? Status() : outcome;
-  (has_answered ? health.silent_since : health.failed_at) = c_.runtime.clock().now();
+void TierReader::note_outcome(const shard::TierObject& object, const Status& outcome) {
+  Health& health = health_[object.tier];
+  if (outcome.ok() || outcome.is(Code::kCorrupt)) {
+    health.failure = {};
+    health.silent_since = c_.runtime.clock().now();
+    return;
+  }
+  health.failure = outcome;
+  health.failed_object = object;
+  if (c_.stopping.cancelled() || std::exchange(health.is_retried, true)) return;
+  c_.runtime.spawn("tier retry", [this, &health] {
+    retry(health);
+    health.is_retried = false;
+  });
+}
+
+// It reads an object, because keys that may list the tier need not be allowed to read it.
+void TierReader::retry(Health& health) {
+  Backoff backoff(kMaxRetryFactor * c_.settings.first_retry, c_.settings.first_retry);
+  while (c_.runtime.sleep_for(backoff.next(), &c_.stopping).ok() && !health.failure.ok()) {
+    const shard::TierObject object = health.failed_object;
+    const EntryPtr tier = c_.directory.tier_of(object);
+    // The survey reports a tier that is in use and has no record.
+    if (!tier || tier->record.removed) {
+      health.failure = {};
+      return;
+    }
+    transfer::Request get = tier->server->request("GET", object.name);
+    get.headers.set("Range", "bytes=0-0");
+    std::string code;
+    const Status read = tier->server->client().send(get, &code).status();
+    // The object may have been deleted since. The scrub finds those that are lost.
+    note_outcome(object, code == "NoSuchKey" || code == "InvalidRange" ? Status() : read);
+    if (health.failure.ok()) return;
+  }
 }
 
 std::string TierReader::error_of(const std::string& tier) const {
   const auto found = health_.find(tier);
-  if (found == health_.end() || c_.runtime.clock().now() - found->second.failed_at > kErrorShownFor)
-    return {};
-  return std::string(found->second.failure.message());
+  return found == health_.end() ? std::string() : std::string(found->second.failure.message());
 }
 
 }  // namespace drumlin::remote

@@ -27,9 +27,9 @@ class TierReader {
 
   // As router::RemoteService::read_from_tier().
   Result<Blob> read(const shard::Relocation& row, const router::RemoteService::ChunkRead& read);
-  // Of a read by the caller.
-  void note_outcome(const std::string& tier, const Status& outcome);
-  // Of the last read from the tier, if that has failed recently.
+  // Of a read by the caller. After a failure the object is asked for until the tier answers.
+  void note_outcome(const shard::TierObject& object, const Status& outcome);
+  // Of the last read from the tier. Empty: it has answered.
   std::string error_of(const std::string& tier) const;
 
  private:
@@ -38,12 +38,14 @@ class TierReader {
     size_t waiting = 0;
     Instant silent_since{};
     Status failure;
-    Instant failed_at{};
+    shard::TierObject failed_object;
+    bool is_retried = false;  // a fiber runs retry()
   };
   Result<Blob> take_or_fetch(const shard::Relocation& row,
                              const router::RemoteService::ChunkRead& read);
   Result<Blob> fetch(const shard::Relocation& row, const router::RemoteService::ChunkRead& read);
   void keep(Chunk chunk, Blob bytes);
+  void retry(Health& health);
 
   Context& c_;
   std::map<std::string, Health> health_;
