@@ -122,7 +122,8 @@ Result<std::optional<router::TierCensus>> PartnerClient::standby_in_tier(const s
   for (;;) {
     auto census = link_to(site->record)->ask(request, kShortRequestTime);
     if (census.ok()) return std::optional(std::move(*census));
-    if (!census.is(Code::kUnavailable) || c_.runtime.clock().now() >= end) return census.status();
+    const bool may_pass = census.is(Code::kNotFound) || census.is(Code::kUnavailable);
+    if (!may_pass || c_.runtime.clock().now() >= end) return census.status();
     DRUMLIN_TRY(c_.runtime.sleep_for(kCatchUpPoll, &c_.stopping));
   }
 }

@@ -159,8 +159,8 @@ class PeerService {
   Result<router::TierCensus> on(const CountTier& request) const {
     DRUMLIN_ASSIGN(const shard::SiteView site, c_.gate.read(c_.deadline()));
     if (!site.record.follows()) return cannot("this is not the standby");
-    if (site.moment.time <= request.since)
-      return Status(Code::kUnavailable, "it has not caught up");
+    // After kUnavailable the link would go on to the other nodes, and end at one that hangs.
+    if (site.moment.time <= request.since) return Status(Code::kNotFound, "it has not caught up");
     return router::take_census(c_.runtime, c_.shards, request.tier, c_.deadline());
   }
 

@@ -219,7 +219,7 @@ struct ReadPlace {
   void fields(auto& a) { a(shard, place, chunk); }
 };
 
-// From a primary. kUnavailable: the standby does not show `since` yet.
+// From a primary. kNotFound: the standby does not show `since` yet.
 struct CountTier {
   using Answer = router::TierCensus;
   std::string tier;
