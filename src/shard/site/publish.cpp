@@ -21,6 +21,7 @@ namespace drumlin::shard {
 namespace {
 
 constexpr size_t kMaxPublishedRows = 500;
+constexpr size_t kMaxDroppedEvents = 500;           // by one entry
 constexpr size_t kMaxAcknowledgedEvents = 100'000;  // by one item; the next one goes on
 
 // Whether two neighbouring items should be published by one entry. Nodes read the table of users
@@ -91,23 +92,32 @@ Status skip_own_events(Context& c) {
   return {};
 }
 
-// A fail-back can bring back a bucket that this site had deleted, before its events were trimmed.
-// The new row does not count them, so trimming them later would make its count wrap around.
-Status drop_events(Context& c, uint64_t incarnation) {
-  const std::string rows = c.keys.events(incarnation);
-  std::vector<std::pair<std::string, std::string>> left;
-  const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
-  for (; cursor->valid(); cursor->next())
-    left.emplace_back(cursor->key(), cursor->value());
-  DRUMLIN_TRY(cursor->status());
-  for (const auto& [key, value] : left)
-    c.rows.remove(key, value);
-  return {};
-}
-
 class Publisher {
  public:
   Publisher(Context& c, bool quiet) : c_(c), quiet_(quiet), names_(c.rows, c.keys) {}
+
+  // A fail-back can bring back a bucket that this site had deleted, before its events were trimmed.
+  // The new row does not count them, so trimming them later would make its count wrap around.
+  // False: some are left, and the item must wait for the next entry.
+  Result<bool> drop_old_events(const std::string& name, const StagedItem& staged) {
+    if (c_.state.level < kEventOrigins || kind_of_item(name) != ItemKind::kBucketRow ||
+        !staged.value) {
+      return true;
+    }
+    DRUMLIN_ASSIGN(const auto item, decode_value<BucketItem>(*staged.value, "bucket"));
+    DRUMLIN_ASSIGN(const auto row, c_.bucket_row(name.substr(1)));
+    if (row && row->incarnation == item.incarnation) return true;
+    const std::string rows = c_.keys.events(item.incarnation);
+    std::vector<std::pair<std::string, std::string>> old;
+    const auto cursor = c_.rows.cursor(rows, Keys::after_prefix(rows));
+    for (; cursor->valid() && dropped_ < kMaxDroppedEvents; cursor->next(), ++dropped_)
+      old.emplace_back(cursor->key(), cursor->value());
+    DRUMLIN_TRY(cursor->status());
+    const bool is_done = !cursor->valid();
+    for (const auto& [key, value] : old)
+      c_.rows.remove(key, value);
+    return is_done;
+  }
 
   Status publish(const std::string& name, const StagedItem& staged) {
     const ItemKind kind = kind_of_item(name);
@@ -218,7 +228,6 @@ class Publisher {
     }
     if (item) {
       if (!row || row->incarnation != item->incarnation) {
-        if (c_.state.level >= kEventOrigins) DRUMLIN_TRY(drop_events(c_, item->incarnation));
         row = BucketRow{item->incarnation};
         row->usage.since = row->retained.since = row->metadata.since = c_.index();
       }
@@ -309,6 +318,7 @@ class Publisher {
   const bool quiet_;
   BucketNames names_;  // first used after the rows of buckets are published
   std::vector<Change> events_;
+  size_t dropped_ = 0;  // old events
 };
 
 }  // namespace
@@ -338,7 +348,12 @@ Result<Reply> apply(Context& c, const Publish& publish) {
   if (!copy.publishing && (publish.quiet || copy.compared)) DRUMLIN_TRY(skip_own_events(c));
   Publisher publisher(c, publish.quiet);
   Published out;
+  if (!rows.empty()) out.last = publish.after;  // in case the first row has to wait
+  size_t published = 0;
   for (const auto& [name, staged] : rows) {
+    DRUMLIN_ASSIGN(const bool is_ready, publisher.drop_old_events(name, staged));
+    if (!is_ready) break;
+    ++published;
     DRUMLIN_TRY(publisher.publish(name, staged));
     c.rows.remove(c.keys.staged(copy.generation) + name);
     out.last = name;
@@ -349,7 +364,7 @@ Result<Reply> apply(Context& c, const Publish& publish) {
   DRUMLIN_TRY(publisher.announce());
   // The count decides, because `after` may have skipped rows. Only a salvage makes it too high.
   const bool none_left = rows.empty() && publish.after.empty();
-  copy.staged -= none_left ? copy.staged : std::min<uint64_t>(copy.staged, rows.size());
+  copy.staged -= none_left ? copy.staged : std::min<uint64_t>(copy.staged, published);
   copy.publishing = copy.staged > 0;
   if (!copy.publishing) {
     ++copy.generation;
