@@ -69,6 +69,7 @@ void remote_commands(Seeds& seeds) {
   const std::pair<const char*, shard::Payload> commands[] = {
       {"note-copy", shard::NoteCopy{"b", 1, "k", 2, 2, {"far", 9, {"v"}}, true}},
       {"forget-removals", shard::ForgetRemovals{1, "far", "k", {2}}},
+      {"change-doubts", shard::ChangeDoubts{1, "far", {{}}, {{}}}},
       {"set-label", shard::SetLabel{"b", 1, 1, "k", 2, 2, "COLD"}},
       {"begin-move", shard::BeginMove{{}, 3, object}},
       {"finish-move", shard::FinishMove{{}, 3, object}},
@@ -81,6 +82,7 @@ void remote_commands(Seeds& seeds) {
     seeds.add("shard_codec", name, "\x00"s + shard::encode(shard::command_of(payload)));
   const std::pair<const char*, shard::Query> queries[] = {
       {"read-versions", shard::ReadVersions{1, "k", 2, 10, "far", true}},
+      {"read-doubts", shard::ReadDoubts{1, "far", 10}},
       {"scan-keys", shard::ScanKeys{1, "far", "k", 10}},
       {"read-tier-work", shard::ReadTierWork{"COLD", WallTime(1h), 1s, 10}},
       {"read-relocations", shard::ReadRelocations{1, 2, 10}},

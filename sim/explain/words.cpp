@@ -108,6 +108,7 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "keep local copy",
     "note error of tier",
     "forget retired objects",
+    "change doubts",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

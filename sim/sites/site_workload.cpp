@@ -204,6 +204,7 @@ void SiteWorkload::promote_at_once() {
 void SiteWorkload::reached(uint32_t machine, std::string_view probe) {
   const SitePair::Place place{site_of_machine(machine), node_on_machine(machine)};
   if (probe == "site.fenced_read") pair_.note_fenced_read(place);
+  if (probe == "site.lost_without_feed" && remotes_) remotes_->note_incomplete_report();
   if (probe == "site.lost_data" && !world_.chaos().probes().contains("replica.restarted")) {
     pair_.verdict().safety(
         "lost",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "router/site_gate.h"
+#include "shard/placement.h"
 
 namespace drumlin::remote {
 namespace {
@@ -69,6 +70,21 @@ Status Work::check_lease() const {
 
 bool Work::has_time() const {
   return c.runtime.clock().now() < round_end && check_lease().ok();
+}
+
+uint32_t Work::shard() const {
+  return shard::shard_of_partition(bucket->name, delivery.receipt.partition,
+                                   c.router.shards().shards());
+}
+
+Status Work::change_doubts(std::vector<shard::Doubt> added,
+                           std::vector<shard::Doubt> forgotten) const {
+  if (c.local.shard_level(shard()) < shard::kDoubts) return {};
+  const auto reply = c.write(shard(), shard::ChangeDoubts{bucket->incarnation, to->record.name,
+                                                          std::move(added), std::move(forgotten)});
+  if (reply.ok() && reply->code == Code::kOk) return {};
+  // Any other code could be taken for a refusal of the destination.
+  return {Code::kUnavailable, "the keys that are to be checked later could not be stored"};
 }
 
 void DeliveryLoop::run() {

@@ -41,6 +41,10 @@ struct Work {
   }
   // Whether to begin another step. Short rounds store the progress often.
   bool has_time() const;
+  uint32_t shard() const;
+  // For bucket replication. Does nothing below the level kDoubts. Yields.
+  Status change_doubts(std::vector<shard::Doubt> added,
+                       std::vector<shard::Doubt> forgotten = {}) const;
 };
 
 struct Progress {

@@ -110,6 +110,11 @@ shard::Event event_of(shard::Event::What what, const std::string& key,
 
 }  // namespace
 
+Status Destination::announce(shard::Event::What what, const std::string& key,
+                             const Version* version) const {
+  return work_.change_doubts({{event_of(what, key, version)}});
+}
+
 Result<transfer::Response> Destination::change(transfer::Request request, shard::Event::What what,
                                                const Version* version, std::string* error_code) {
   DRUMLIN_CHECK(!request.key.empty(), "the request would change the bucket");
@@ -210,6 +215,7 @@ Status Destination::put_setting(const Version& version, const std::string& id,
   request.headers.set("Content-MD5", base64_encode(as_view(md5(document))));
   if (bypasses) request.headers.set("x-amz-bypass-governance-retention", "true");
   const auto what = name == "tagging" ? shard::Event::What::kTagged : shard::Event::What::kLockSet;
+  DRUMLIN_TRY(announce(what, version.key, &version));
   return change(std::move(request), what, &version).status();
 }
 

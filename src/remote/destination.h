@@ -41,6 +41,10 @@ class Destination {
 
   explicit Destination(Work& work) : work_(work), server_(*work.to->server) {}
 
+  // Stores a Doubt before a request whose late effect no look at the versions would find, so that
+  // it stays known after a crash or a change of sites.
+  Status announce(shard::Event::What what, const std::string& key,
+                  const Version* version = nullptr) const;
   // Copies an object or a delete marker. Nothing: the version is gone here. If it came from
   // `earlier` by appends, and the server can copy parts, only the appended bytes are sent.
   Result<std::optional<Copy>> put(const Version& version,

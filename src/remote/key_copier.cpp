@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/search.h"
-#include "shard/placement.h"
 #include "shard/site/items.h"
 
 namespace drumlin::remote {
@@ -37,6 +36,27 @@ bool has_caused(const shard::Event& change, const std::optional<Destination::Cur
          is_copy_of(change.etag, change.size, *shown);
 }
 
+bool is_copy_of_deleted(const shard::Event& change,
+                        const std::optional<Destination::Current>& shown) {
+  if (change.what != shard::Event::What::kVersionDeleted) return false;
+  if (change.named && change.named->marker) return !shown;
+  return shown && !change.etag.empty() && is_copy_of(change.etag, change.size, *shown);
+}
+
+// Events of the feed can have large details.
+shard::Doubt doubt_to_check(const shard::Event& change) {
+  shard::Doubt out;
+  out.must_check = true;
+  out.change.what = change.what;
+  out.change.key = change.key;
+  out.change.named = change.named;
+  out.change.etag = change.etag;
+  out.change.size = change.size;
+  out.change.by.means = change.by.means;
+  out.change.resent = change.resent;
+  return out;
+}
+
 }  // namespace
 
 KeyCopier::KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& scan)
@@ -44,8 +64,7 @@ KeyCopier::KeyCopier(Work& work, const shard::Replication& rules, shard::Scan& s
       rules_(rules),
       scan_(scan),
       remote_(work.to->record.name),
-      shard_(shard::shard_of_partition(work.bucket->name, work.delivery.receipt.partition,
-                                       work.c.router.shards().shards())),
+      shard_(work.shard()),
       destination_(work) {}
 
 Result<shard::KeyVersions> KeyCopier::read(const std::string& key, uint64_t from_rank,
@@ -309,7 +328,13 @@ Status KeyCopier::check_top(const Task& task, bool may_be_misordered) {
     if (task.care >= Care::kTop || task.erased) return true;
     return is_earlier_change(task, shown);
   };
-  return insist(key, [&] { return restore_top(key, *rule, remedies); }).status();
+  DRUMLIN_ASSIGN(const bool done, insist(key, [&] { return restore_top(key, *rule, remedies); }));
+  if (done || task.doubted.empty()) return {};
+  // The scan that tries failed versions again would not know of these changes.
+  std::vector<shard::Doubt> kept;
+  for (const auto& each : task.doubted)
+    kept.push_back(doubt_to_check(*each));
+  return work_.change_doubts(std::move(kept));
 }
 
 Result<bool> KeyCopier::is_earlier_change(const Task& task, const Shown& shown) const {
@@ -324,8 +349,9 @@ Result<bool> KeyCopier::is_earlier_change(const Task& task, const Shown& shown) 
     }
     if (!page.more) break;
   }
-  return std::ranges::any_of(task.doubted,
-                             [&](const auto& each) { return has_caused(*each, shown); });
+  return std::ranges::any_of(task.doubted, [&](const auto& each) {
+    return has_caused(*each, shown) || is_copy_of_deleted(*each, shown);
+  });
 }
 
 // After a removal the destination may still show the version: it keeps no versions, or it has a
@@ -355,8 +381,9 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
   // It may be on its way here. If it were covered, each side would end up with the other's version.
   if (shown && shown->is_original) return {};
   if (!top) {
-    const bool hides = shown && remedies.may_hide(*shown, has_versions);
-    return hides ? destination_.hide(key).status() : Status();
+    if (!shown || !remedies.may_hide(*shown, has_versions)) return {};
+    DRUMLIN_TRY(destination_.announce(shard::Event::What::kDeleted, key));
+    return destination_.hide(key).status();
   }
   // The marker came from the destination, or lifecycle rules have made one on each side.
   if (is_deleted && !shown) return {};
@@ -373,7 +400,10 @@ Status KeyCopier::restore_top(const std::string& key, const shard::ReplicationRu
   }
   work_.c.runtime.probe("replication.top_restored");
   const auto* const own_rule = rules_.rule_for(remote_, key, top->object, top->marker);
-  return copy({key, *top, own_rule != nullptr ? *own_rule : rule}, std::move(receipt)).status();
+  const Destination::Version version{key, *top, own_rule != nullptr ? *own_rule : rule};
+  using What = shard::Event::What;
+  DRUMLIN_TRY(destination_.announce(top->marker ? What::kDeleted : What::kWritten, key, &version));
+  return copy(version, std::move(receipt)).status();
 }
 
 }  // namespace drumlin::remote

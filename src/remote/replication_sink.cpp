@@ -1,5 +1,5 @@
 // Bucket replication (shard/replication/types.h): looks at the keys that the changes name, and then
-// at the next keys of a recheck (rechecks.h) and of a scan, if these are due.
+// at the next keys of a recheck (rechecks.h), of the doubts and of a scan, if these are due.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -22,6 +22,11 @@ Duration recheck_delay(const Work& work) {
   return std::max<Duration>(work.c.settings.day / 96, 15s);
 }
 
+// By which a check may be later than it must be, so that one round serves many.
+Duration recheck_slack(const Work& work) {
+  return recheck_delay(work) / 3;
+}
+
 // Looks at the keys in their order, and returns how many of the first are done.
 Progress look_at(Work& work, KeyCopier& copier, const std::vector<KeyCopier::Task>& tasks) {
   Progress out{tasks.size()};
@@ -38,8 +43,9 @@ void add_change(KeyCopier::Task& task, const shard::Event& event) {
   const uint64_t id = event.named ? event.named->id : 0;
   task.from_rank = std::min(task.from_rank, id);
   task.through_rank = std::max(task.through_rank, event.version);
-  const bool may_be_erased = event.resent && event.what == What::kVersionDeleted;
-  if (event.what == What::kTagged || event.what == What::kLockSet || may_be_erased)
+  // A former primary may have erased the copy. If its feed has overflowed, it cannot tell a change
+  // of tags from a write.
+  if (event.what == What::kTagged || event.what == What::kLockSet || event.resent)
     task.changed.push_back(id);
   if (event.what == What::kLockSet) task.relocked.push_back(id);
 }
@@ -93,12 +99,11 @@ void plan_recheck(Work& work, const KeyCopier& copier, shard::Scan& scan, bool a
   if (!has_rechecks(work, copier)) return;
   const store::Delivery& delivery = work.delivery;
   const shard::FeedCursor& through = delivery.receipt.through;
-  const Duration delay = recheck_delay(work);
   add_recheck(scan.rechecks,
-              {work.c.now() + delay, sent,
+              {work.c.now() + recheck_delay(work), sent,
                delivery.changes.empty() ? through : cursor_before(delivery.changes.front()),
                through.serial + (2 * uint64_t{shard::kMaxEvents}), all_keys || delivery.missed > 0},
-              delay / 3);
+              recheck_slack(work));
 }
 
 // Works on the oldest recheck. REQUIRES: it is due.
@@ -137,6 +142,56 @@ Status go_on_rechecking(Work& work, KeyCopier& copier, shard::Scan& scan) {
   }
   work.c.runtime.probe("replication.rechecked");
   scan.rechecks.erase(scan.rechecks.begin());
+  return {};
+}
+
+// While the requests of some delivery are unknown, any deleted version may be among them. The slack
+// allows for the difference between this clock and the dates of the log.
+void note_if_unsure(const Work& work, shard::Scan& scan) {
+  if (scan.is_recheck || std::ranges::any_of(scan.rechecks, &shard::Recheck::has_range))
+    scan.unsure_until = std::max(scan.unsure_until, work.c.now() + recheck_slack(work));
+}
+
+Result<shard::Doubts> oldest_doubts(const Work& work, uint32_t limit) {
+  return work.c.read<shard::Doubts>(
+      work.shard(), shard::ReadDoubts{work.bucket->incarnation, work.to->record.name, limit});
+}
+
+// A round follows each new doubt, because it comes with an event or from a round.
+void plan_doubts(const Work& work, shard::Scan& scan) {
+  if (scan.doubts_due != WallTime() || work.c.local.shard_level(work.shard()) < shard::kDoubts)
+    return;
+  const auto oldest = oldest_doubts(work, 1);
+  if (oldest.ok() && oldest->each.empty()) return;
+  const WallTime since = oldest.ok() ? oldest->each.front().change.time : work.c.now();
+  scan.doubts_due = since + recheck_delay(work) + recheck_slack(work);
+}
+
+// Forgets the doubts whose requests have arrived or expired, after a check if they need one.
+Status go_on_with_doubts(Work& work, KeyCopier& copier, shard::Scan& scan) {
+  while (scan.has_due_doubts(work.c.now()) && work.has_time()) {
+    const uint32_t limit = work.c.runtime.buggify("remote.few_doubts", kScanPage, 1U, 3U);
+    DRUMLIN_ASSIGN(shard::Doubts page, oldest_doubts(work, limit));
+    std::erase_if(page.each, [&](const shard::Doubt& each) {
+      return each.change.time + recheck_delay(work) > work.c.now();
+    });
+    const bool is_last = page.each.size() < limit;
+    std::vector<shard::Doubt> done;
+    std::vector<shard::Doubt> to_check;
+    std::vector<feed::Change> changes;
+    for (shard::Doubt& each : page.each) {
+      const bool checks = each.must_check || each.change.time <= scan.unsure_until;
+      if (checks) changes.push_back({0, std::make_shared<const shard::Event>(each.change)});
+      (checks ? to_check : done).push_back(std::move(each));
+    }
+    const Progress checked = follow_changes(work, copier, changes, /*rechecks=*/true);
+    if (checked.done > 0) work.c.runtime.probe("replication.doubt_checked");
+    std::move(to_check.begin(), to_check.begin() + static_cast<std::ptrdiff_t>(checked.done),
+              std::back_inserter(done));
+    if (!done.empty()) DRUMLIN_TRY(work.change_doubts({}, std::move(done)));
+    DRUMLIN_TRY(checked.failure);
+    if (is_last && checked.done == changes.size()) scan.doubts_due = {};
+  }
   return {};
 }
 
@@ -208,13 +263,17 @@ Progress replicate(Work& work) {
   if (std::exchange(scan.interrupted, false))
     plan_recheck(work, copier, scan, scan.after.has_value());
   // The requests of the former primary may be late too, and their keys are not known here.
-  if (has_rechecks(work, copier) &&
-      std::exchange(scan.site_epoch, work.delivery.site_epoch) != work.delivery.site_epoch) {
+  // It may have sent some until it was fenced, which counts as a takeover.
+  const uint64_t site_epoch = work.delivery.site_epoch + work.takeovers;
+  if (has_rechecks(work, copier) && std::exchange(scan.site_epoch, site_epoch) != site_epoch) {
     plan_recheck(work, copier, scan, /*all_keys=*/true);
+    scan.doubts_due = scan.rechecks.back().due;
   }
+  note_if_unsure(work, scan);
   const auto scan_and_recheck = [&]() -> Status {
     Status done =
         scan.has_due_recheck(work.c.now()) ? go_on_rechecking(work, copier, scan) : Status();
+    if (done.ok()) done = go_on_with_doubts(work, copier, scan);
     if (done.ok()) done = go_on_scanning(work, copier, scan);
     if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/true);
     return done;
@@ -226,6 +285,7 @@ Progress replicate(Work& work) {
     out = follow_changes(work, copier, work.delivery.changes, /*rechecks=*/false);
   if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/false);
   if (out.failure.ok()) out.failure = scan_and_recheck();
+  plan_doubts(work, scan);
   if (scan.failed > 0 && scan.again == WallTime())
     scan.again = work.c.now() + std::max<Duration>(work.c.settings.day / 24, 1s);
   if (!out.failure.ok()) {

@@ -109,6 +109,7 @@ Result<Reply> apply(Context& c, const DropStaged& drop);
 
 Result<Reply> apply(Context& c, const NoteCopy& note);
 Result<Reply> apply(Context& c, const ForgetRemovals& forget);
+Result<Reply> apply(Context& c, const ChangeDoubts& change);
 
 Result<Reply> apply(Context& c, const SetLabel& set);
 Result<Reply> apply(Context& c, const BeginMove& begin);

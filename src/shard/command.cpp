@@ -345,7 +345,7 @@ std::string_view kind_name(std::string_view encoded) {
       "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename",
       "Append", "ChangeSite", "SetSite", "TrimSiteFeed", "BeginCopy", "KeepCopy", "Stage", "Publish",
       "DropStaged", "NoteCopy", "ForgetRemovals", "SetLabel", "BeginMove", "FinishMove",
-      "BeginLocalCopy", "KeepLocalCopy", "NoteTierError", "ForgetRetired"};
+      "BeginLocalCopy", "KeepLocalCopy", "NoteTierError", "ForgetRetired", "ChangeDoubts"};
   // clang-format on
   static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);

@@ -347,7 +347,7 @@ using Payload =
           ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append, ChangeSite,
           SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged, NoteCopy,
           ForgetRemovals, SetLabel, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy,
-          NoteTierError, ForgetRetired>;
+          NoteTierError, ForgetRetired, ChangeDoubts>;
 
 struct Command {
   WallTime log_time{};

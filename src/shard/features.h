@@ -96,6 +96,7 @@ inline constexpr uint32_t kAwaitedDeletes = 25;
 inline constexpr uint32_t kFloorByClock = 25;  // of versions, after a change of sites
 inline constexpr uint32_t kEventOrigins = 25;  // and events that travel to a standby
 inline constexpr uint32_t kRechecks = 25;      // of destinations, after unanswered requests
+inline constexpr uint32_t kDoubts = 25;        // rows for the changes that no version shows
 inline constexpr uint32_t kTierEtags = 25;
 inline constexpr uint32_t kStagedMoves = 25;  // to tiers, at a standby
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;

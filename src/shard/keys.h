@@ -194,6 +194,10 @@ class Keys {
   }
   std::string removal(uint64_t incarnation, std::string_view remote_name, std::string_view key,
                       uint64_t id) const;
+  // They lie among the removals, under the empty key, so a standby and the upkeep treat both alike.
+  std::string doubts(uint64_t incarnation, std::string_view remote_name) const {
+    return removals_of(incarnation, remote_name, "");
+  }
   std::string relocation(uint64_t body) const;
   // The rows of one tier, in the order of their times.
   std::string of_tier(RemoteRow row, std::string_view tier) const {

@@ -187,12 +187,12 @@ struct GetOutcomeReply {
   std::string reply;  // kAnswered: encode(Reply)
 };
 
-using Query =
-    OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads, ListParts,
-          GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers, GetIndexes, GetPosition,
-          GetRegistry, GetKeyUses, GetSite, GetShardSite, ReadSiteFeed, CompareItems, FetchBody,
-          ListLost, ListItems, FindCopies, ReadVersions, ScanKeys, ReadTierWork, ReadRelocations,
-          IsLocal, GetRecordsStamp, ListBacklogs, LocateBodies, FindPart, FindTierObjects>;
+using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
+                    ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
+                    GetIndexes, GetPosition, GetRegistry, GetKeyUses, GetSite, GetShardSite,
+                    ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies,
+                    ReadVersions, ScanKeys, ReadTierWork, ReadRelocations, IsLocal, GetRecordsStamp,
+                    ListBacklogs, LocateBodies, FindPart, FindTierObjects, ReadDoubts>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

@@ -57,6 +57,7 @@ Result<std::string> answer(const Source& from, const ListItems& list);
 Result<std::string> answer(const Source& from, const FindCopies& find);
 Result<std::string> answer(const Source& from, const ReadVersions& read);
 Result<std::string> answer(const Source& from, const ScanKeys& scan);
+Result<std::string> answer(const Source& from, const ReadDoubts& read);
 Result<std::string> answer(const Source& from, const ReadTierWork& read);
 Result<std::string> answer(const Source& from, const ReadRelocations& read);
 Result<std::string> answer(const Source& from, const IsLocal& ask);

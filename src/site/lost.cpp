@@ -8,8 +8,10 @@
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/replication/rules.h"
+#include "shard/replication/types.h"
 #include "shard/site/items.h"
 #include "shard/site/rights.h"
+#include "shard/txn/codec.h"
 #include "site/link.h"
 #include "store/version_id.h"
 
@@ -112,9 +114,10 @@ Result<shard::SitePage> read_lost(const Context& c, const shard::Cut& kept, cons
 }
 
 // Adds what bucket replication needs to know of a lost change of a version.
-Status add_lost_event(const shard::SiteItem& item, const shard::VersionName& name,
-                      const shard::Cut::Shard& kept, std::vector<shard::Event>& out) {
+Status add_lost_event(const shard::SiteItem& item, const shard::Cut::Shard& kept,
+                      std::vector<shard::Event>& out) {
   using What = shard::Event::What;
+  const shard::VersionName name = shard::VersionName::parse(item.name);
   shard::Event event;
   event.what = What::kVersionDeleted;
   event.key = name.key;
@@ -130,6 +133,23 @@ Status add_lost_event(const shard::SiteItem& item, const shard::VersionName& nam
     event.size = object.size;
   }
   out.push_back(std::move(event));
+  return {};
+}
+
+// Adds what this site may have sent, although no item of a version tells of it.
+Status add_doubted_events(const shard::SiteItem& item, const shard::Cut::Shard& kept, bool has_feed,
+                          std::vector<shard::Event>& out) {
+  using What = shard::Event::What;
+  if (!item.value) return {};
+  DRUMLIN_ASSIGN(auto doubt, decode_value<shard::Doubt>(*item.value, "doubt"));
+  shard::Event& change = doubt.change;
+  // A version that was copied again need not be lost, and the successor checks all that it has.
+  if (change.what == What::kWritten && !change.resent) return {};
+  if (change.what == What::kVersionDeleted && has_feed && !change.resent) return {};
+  out.push_back(change);
+  if (change.what != What::kVersionDeleted || change.version <= kept.settled) return {};
+  change.what = change.named && change.named->marker ? What::kDeleted : What::kWritten;
+  out.push_back(std::move(change));
   return {};
 }
 
@@ -149,14 +169,18 @@ Status report_page(uint32_t number, const shard::SitePage& page, const shard::Cu
                    Link& successor) {
   std::map<uint64_t, GiveUpChanges> by_bucket;
   for (const shard::SiteItem& item : page.items) {
-    if (shard::kind_of_item(item.name) != shard::ItemKind::kVersion) continue;
-    const shard::VersionName name = shard::VersionName::parse(item.name);
+    const shard::ItemKind kind = shard::kind_of_item(item.name);
+    const bool is_doubt = kind == shard::ItemKind::kDoubt;
+    if (kind != shard::ItemKind::kVersion && !is_doubt) continue;
     if (item.bucket.empty() || shard::is_namespace(item.bucket)) continue;
+    const uint64_t incarnation = is_doubt ? shard::incarnation_of_doubt(item.name)
+                                          : shard::VersionName::parse(item.name).incarnation;
     GiveUpChanges& request =
-        by_bucket
-            .try_emplace(name.incarnation, GiveUpChanges{number, item.bucket, name.incarnation, {}})
+        by_bucket.try_emplace(incarnation, GiveUpChanges{number, item.bucket, incarnation, {}})
             .first->second;
-    DRUMLIN_TRY(add_lost_event(item, name, kept, request.changes));
+    const bool has_feed = page.state != shard::SitePage::State::kGap;
+    DRUMLIN_TRY(is_doubt ? add_doubted_events(item, kept, has_feed, request.changes)
+                         : add_lost_event(item, kept, request.changes));
     if (request.changes.size() < kReportedAtOnce) continue;
     DRUMLIN_TRY(successor.ask(request).status());
     request.changes.clear();
@@ -176,6 +200,7 @@ Status report_lost_keys(const Context& c, const shard::SiteView& site, Link& suc
   const Status told = c.each_shard([&](uint32_t number) -> Status {
     for (LostCursor at{number, 0, {}};;) {
       DRUMLIN_ASSIGN(const auto page, read_lost(c, kept, at, kReportedAtOnce, c.deadline()));
+      if (page.state == shard::SitePage::State::kGap) c.runtime.probe("site.lost_without_feed");
       DRUMLIN_TRY(report_page(number, page, kept.shards[number], successor));
       if (!page.more) return {};
       at = {number, page.through.index, page.last};

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/time.h"
 #include "http/message.h"
 
 namespace drumlin::sim {
@@ -25,7 +26,6 @@ class MockS3 {
     std::map<std::string, std::string> query;
     http::Headers headers;
     std::string body;
-    bool is_late = false;
 
     static Request of(const http::RequestHead& head, std::string body);
   };
@@ -42,7 +42,7 @@ class MockS3 {
     std::string etag;  // empty: a delete marker
     std::string tags = {};
     std::string sha256 = {};  // if its PUT had one
-    bool is_late = false;     // it was written after its sender had given up
+    Instant written = {};     // only in `copies`
   };
   using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
 

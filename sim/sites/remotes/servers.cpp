@@ -58,8 +58,9 @@ Status RemoteServers::before_request() {
 MockS3::Reply RemoteServers::apply_s3(const MockS3::Request& request) {
   const uint64_t versions = s3.versions_made();
   MockS3::Reply reply = s3.apply(request);
-  if (request.is_late && s3.versions_made() != versions)
-    s3.copies.at(request.key).back().is_late = true;
+  const auto copies = s3.copies.find(request.key);
+  if (copies != s3.copies.end() && copies->second.back().id == fmt::format("v{}", versions + 1))
+    copies->second.back().written = world_.now();
   if (request.bucket == kCopiesBucket && request.method != "GET" && request.method != "HEAD") {
     on_copy_change(fmt::format("the destination answers {} {} {} of {} bytes with {} {:?}",
                                request.method, request.key, request.query, request.body.size(),
@@ -79,7 +80,6 @@ MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
   }
   // As behind a proxy that gives up, but has passed the request on.
   if (writes && request.bucket != kTierBucket && strikes(Fault::kLossy, 12)) {
-    request.is_late = true;
     runtime_.spawn("late request",
                    [this, request, delay = rng_.duration_between(1ms, kLatestRequest)] {
                      if (runtime_.sleep_for(delay).ok()) apply_s3(request);

@@ -21,6 +21,7 @@ namespace {
 constexpr uint32_t kRemoteKeys = 5;
 constexpr Duration kDeliveryTime = 5s;  // far more than a calm cluster takes
 constexpr Duration kNextKeyTime = 2s;
+constexpr Duration kDoubtTime = 15s;  // for which nodes remember a deleted version, at least
 constexpr char kMirrored[] = "/v1/s3/mirrored";
 
 // Some have several chunks, and some are too small to be moved.
@@ -226,6 +227,10 @@ bool RemoteWorkload::awaits_recheck() const {
       const auto all = decode_value<shard::ConsumerList>(rows->value(), "consumers").value();
       for (const shard::Consumer& each : all.each)
         out = out || !each.scan.rechecks.empty();
+      const uint64_t incarnation =
+          Reader(rows->key().substr(shard::Keys::kPrefixBytes + 1)).u64_be();
+      const std::string doubts = keys.doubts(incarnation, "far");
+      out = out || view.cursor(doubts, shard::Keys::after_prefix(doubts))->valid();
     }
   };
   pair_.each_shard(roles_.primary, look);
@@ -250,17 +255,10 @@ void RemoteWorkload::await_deliveries(SiteClient& client) const {
   }
 }
 
-// The limits of decision 103: the source no longer has anything by which to recognise the copy.
-bool RemoteWorkload::may_stay_on_top(const MockS3::Version& top,
-                                     const std::vector<XmlElement>& versions) const {
-  const bool has_gaps = pair_.plan().gaps != 0;
-  if (may_keep_lost_changes() && versions.empty()) return true;
-  const auto is_its_source = [&](const XmlElement& version) {
-    return top.etag.empty() ? version.name == "DeleteMarker"
-                            : version.get("ETag") == '"' + top.etag + '"';
-  };
-  return top.is_late && (was_promoted_ || has_gaps) &&
-         std::ranges::none_of(versions, is_its_source);
+// The limit of decision 103: only a former primary had the version, and has deleted it so long
+// before its fail-back that neither its feed nor its doubts name it.
+bool RemoteWorkload::may_be_forgotten(const MockS3::Version& copy) const {
+  return copy.written + kDoubtTime <= last_incomplete_report_;
 }
 
 void RemoteWorkload::judge_copies(SiteClient& client) {
@@ -275,7 +273,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
         found == servers_.s3.copies.end() ? MockS3::Bucket::mapped_type() : found->second;
     auto copy = copies.rbegin();
     const std::vector<XmlElement> versions = versions_in(listing);
-    if (copy != copies.rend() && may_stay_on_top(*copy, versions)) continue;
+    if (versions.empty() && copy != copies.rend() && may_be_forgotten(*copy)) continue;
     pair_.verdict().evaluated("remotes");
     const bool is_deleted = versions.empty() || versions.front().name == "DeleteMarker";
     if (is_deleted && copy != copies.rend() && !copy->etag.empty())
@@ -293,7 +291,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
       if (is_current && (copy == copies.rend() || copy->bytes != got.body))
         return wrong(version, "is not the current version at the destination");
       copy = std::find_if(copy, copies.rend(), [&](const MockS3::Version& each) {
-        return each.bytes == got.body && (each.tags == wanted_tags || may_keep_lost_changes());
+        return each.bytes == got.body && each.tags == wanted_tags;
       });
       if (copy == copies.rend()) return wrong(version, "has no copy with its tags in its place");
       const auto checksum = checksums_.find(got.body);

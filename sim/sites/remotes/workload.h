@@ -25,6 +25,8 @@ class RemoteWorkload {
   RemoteServers& servers() { return servers_; }
   // A promotion was tried. Changes may be lost, and their events.
   void note_promotion() { was_promoted_ = true; }
+  // A former primary names its lost changes, but its feed has overflowed.
+  void note_incomplete_report() { last_incomplete_report_ = pair_.world().now(); }
 
   // These yield.
   void prepare(SiteClient& client);
@@ -55,9 +57,7 @@ class RemoteWorkload {
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
-  // Those of a former primary are undone by events, which a gap can drop.
-  bool may_keep_lost_changes() const { return was_promoted_ && pair_.plan().gaps != 0; }
-  bool may_stay_on_top(const MockS3::Version& top, const std::vector<XmlElement>& versions) const;
+  bool may_be_forgotten(const MockS3::Version& copy) const;
   void judge_copies(SiteClient& client);
   void judge_events(std::string_view name, const RemoteServers::Broker& broker) const;
   void judge_delete(const Endpoint& from, const std::string& name);
@@ -71,6 +71,7 @@ class RemoteWorkload {
   std::set<std::string> deleted_;                 // version ids that a client has tried to delete
   std::map<std::string, std::string> checksums_;  // that clients have sent, by content
   bool was_promoted_ = false;
+  Instant last_incomplete_report_{};
 };
 
 }  // namespace drumlin::sim

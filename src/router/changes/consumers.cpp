@@ -194,7 +194,7 @@ Result<Consumers::Choice> Consumers::choose(const shard::BucketRecord& bucket,
       const uint64_t reason =
           shard::scan_reason(bucket, request.consumer, *request.scan_salt + replies[i]->site_epoch);
       const shard::Scan& scan = progress.consumer.scan;
-      if (scan.is_due(reason, now) || scan.has_due_recheck(now))
+      if (scan.is_due(reason, now) || scan.has_due_recheck(now) || scan.has_due_doubts(now))
         share.limit = std::max(share.limit, 1U);
     }
     const bool is_free = progress.free_at <= now || outwaited ||

@@ -46,7 +46,9 @@ Result<Reply> apply(Context& c, const CloseRowIfEmpty& close) {
   }
   for (const std::string& remote : close.awaited) {
     const std::string rows = c.keys.removals(close.incarnation, remote);
-    const auto cursor = c.rows.cursor(rows, Keys::after_prefix(rows));
+    // Doubts come first. They are not awaited, because each lasts for many minutes.
+    const auto cursor = c.rows.cursor(Keys::after_prefix(c.keys.doubts(close.incarnation, remote)),
+                                      Keys::after_prefix(rows));
     DRUMLIN_TRY(cursor->status());
     if (cursor->valid()) return reply_of(Code::kFailedPrecondition, Detail::kCut, 0);
   }

@@ -7,6 +7,7 @@
 #include "shard/feed/apply.h"
 #include "shard/feed/rows.h"
 #include "shard/objects/apply.h"
+#include "shard/replication/apply.h"
 #include "shard/time/era_rows.h"
 #include "shard/txn/codec.h"
 
@@ -165,6 +166,10 @@ Result<Reply> apply(Context& c, const ResendEvent& resend) {
   Event event = resend.event;
   // Trimming and the lag of consumers rely on times that ascend.
   event.resent = Resent{resend.consumer, std::exchange(event.time, c.date())};
+  if (resend.consumer.starts_with(kReplicationConsumer)) {
+    add_doubt(c, resend.incarnation, resend.consumer.substr(kReplicationConsumer.size()),
+              {event, /*must_check=*/true});
+  }
   event.open = c.locks.oldest();
   append_event(c, resend.bucket, *row, std::move(event));
   return reply_of(Code::kOk, Detail::kNone, c.index());

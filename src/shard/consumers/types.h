@@ -96,9 +96,12 @@ struct Scan {
   std::vector<Recheck> rechecks = {};  // the oldest first
   bool is_recheck = false;  // the running scan, or else the next, is that of Recheck::all_keys
   uint64_t site_epoch = 0;  // `rechecks` has covered the requests of the primaries before it
+  WallTime doubts_due{};    // when to work on the doubts (replication/types.h); zero: none is known
+  WallTime unsure_until{};  // all doubts up to this time must be checked
   bool operator==(const Scan&) const = default;
 
   bool has_due_recheck(WallTime now) const { return !rechecks.empty() && rechecks[0].due <= now; }
+  bool has_due_doubts(WallTime now) const { return doubts_due != WallTime() && doubts_due <= now; }
   bool is_due(uint64_t present_reason, WallTime now) const {
     return after || reason != present_reason || (again != WallTime() && again <= now);
   }
@@ -109,6 +112,8 @@ struct Scan {
     a.added(3, rechecks, kRechecks);
     a.added(4, is_recheck, kRechecks);
     a.added(5, site_epoch, kRechecks);
+    a.added(6, doubts_due, kDoubts);
+    a.added(7, unsure_until, kDoubts);
   }
 };
 
@@ -190,7 +195,7 @@ struct ExtendLease {
 };
 
 // Records an event for this consumer alone: one that was set aside, or for bucket replication one
-// that a former primary has given up. kNotFound.
+// that a former primary has given up. That one also leaves a Doubt, which no gap drops. kNotFound.
 struct ResendEvent {
   static constexpr bool kGrows = true;
   static constexpr Locking kLocks = Locking::kNone;

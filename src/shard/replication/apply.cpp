@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "base/hash/digest.h"
 #include "base/search.h"
 #include "base/text/uri.h"
 #include "shard/apply.h"
 #include "shard/feed/rows.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/replication/rules.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {
@@ -64,7 +66,35 @@ Result<bool> bury_later_copies(Context& c, const NoteCopy& note) {
   return any;
 }
 
+std::string row_of_doubt(const Keys& keys, uint64_t incarnation, std::string_view remote,
+                         const Doubt& doubt) {
+  std::string out = keys.doubts(incarnation, remote);
+  Writer writer(out);
+  writer.u64_be(static_cast<uint64_t>(unix_nanos(doubt.change.time)));
+  writer.u64_be(xxh3(encode_value(doubt)));
+  return out;
+}
+
+// It has what is needed to recognise a copy of the version.
+Doubt doubt_of_deleted(const Context& c, const ObjectName& name, const KeptVersion& version) {
+  Doubt out;
+  out.change.what = Event::What::kVersionDeleted;
+  out.change.by.means = c.author.means;
+  out.change.key = name.key;
+  out.change.version = version.object.version;
+  out.change.named = NamedVersion{version.object.id, version.marker};
+  out.change.etag = version.object.attributes.etag;
+  out.change.size = version.object.size;
+  return out;
+}
+
 }  // namespace
+
+void add_doubt(Context& c, uint64_t incarnation, std::string_view remote, Doubt doubt) {
+  if (c.state.level < kDoubts) return;
+  doubt.change.time = c.date();
+  c.write(row_of_doubt(c.keys, incarnation, remote, doubt), doubt);
+}
 
 void await_copies(const Context& c, const BucketRow& row, ObjectRecord& version, bool marker) {
   if (row.capture.destinations.empty() || is_replica(version.attributes)) return;
@@ -74,13 +104,17 @@ void await_copies(const Context& c, const BucketRow& row, ObjectRecord& version,
 
 Status note_removal(Context& c, const ObjectName& name, const KeptVersion& version) {
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
-  if (!row || !is_passed_on(c.author) || is_replica(version.object.attributes)) return {};
+  if (!row || is_replica(version.object.attributes)) return {};
   for (const std::string& remote : row->capture.destinations) {
+    const CopyReceipt* const receipt = receipt_for(version.object, remote);
+    // Lifecycle rules delete a version without a copy only if no rule would send it.
+    if (c.author.means != Author::Means::kRule || (receipt != nullptr && !receipt->ids.empty()))
+      add_doubt(c, name.incarnation, remote, doubt_of_deleted(c, name, version));
+    if (!is_passed_on(c.author)) continue;
     Removal removal{{}, version.marker};
     removal.object.id = version.object.id;
     removal.object.attributes.tags = version.object.attributes.tags;
-    if (const CopyReceipt* const receipt = receipt_for(version.object, remote))
-      removal.object.receipts = {*receipt};
+    if (receipt != nullptr) removal.object.receipts = {*receipt};
     c.write(c.keys.removal(name.incarnation, remote, name.key, version.object.id), removal);
   }
   return {};
@@ -120,6 +154,14 @@ Result<Reply> apply(Context& c, const ForgetRemovals& forget) {
   DRUMLIN_TRY(cursor->status());
   if (cursor->valid()) reply.detail = Detail::kCut;
   return reply;
+}
+
+Result<Reply> apply(Context& c, const ChangeDoubts& change) {
+  for (const Doubt& each : change.forgotten)
+    c.rows.remove(row_of_doubt(c.keys, change.incarnation, change.remote, each));
+  for (const Doubt& each : change.added)
+    add_doubt(c, change.incarnation, change.remote, each);
+  return reply_of(Code::kOk, Detail::kNone, c.index());
 }
 
 Result<std::vector<ForgetRemovals>> removals_to_forget(const kv::View& view, const Keys& keys) {

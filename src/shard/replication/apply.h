@@ -14,6 +14,9 @@ void await_copies(const Context& c, const BucketRow& row, ObjectRecord& version,
 // For a version that is deleted permanently.
 Status note_removal(Context& c, const ObjectName& name, const KeptVersion& version);
 
+// It gets the time of the entry. Does nothing below the level kDoubts.
+void add_doubt(Context& c, uint64_t incarnation, std::string_view remote, Doubt doubt);
+
 // For the leader: the removals that no consumer will handle.
 Result<std::vector<ForgetRemovals>> removals_to_forget(const kv::View& view, const Keys& keys);
 

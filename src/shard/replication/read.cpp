@@ -8,12 +8,14 @@
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
 #include "shard/replication/rules.h"
+#include "shard/txn/codec.h"
 
 namespace drumlin::shard {
 namespace {
 
 constexpr uint32_t kMaxReadVersions = 100;
 constexpr uint32_t kMaxScannedKeys = 1000;
+constexpr uint32_t kMaxReadDoubts = 200;
 // Bounds the work for a key with a long history that no rule covers.
 constexpr size_t kMaxSearchedVersions = 1000;
 
@@ -91,6 +93,18 @@ Result<std::string> answer(const Source& from, const ScanKeys& scan) {
   }
   ScannedKeys out{{keys.begin(), keys.end()}};
   out.keys.resize(std::min(out.keys.size(), limit));
+  return encode_value(out);
+}
+
+Result<std::string> answer(const Source& from, const ReadDoubts& read) {
+  const size_t limit = std::clamp(read.limit, 1U, kMaxReadDoubts);
+  const std::string rows = from.keys.doubts(read.incarnation, read.remote);
+  const auto cursor = from.view.cursor(rows, Keys::after_prefix(rows));
+  Doubts out;
+  for (; cursor->valid() && out.each.size() < limit; cursor->next()) {
+    DRUMLIN_ASSIGN(out.each.emplace_back(), decode_value<Doubt>(cursor->value(), "doubt"));
+  }
+  DRUMLIN_TRY(cursor->status());
   return encode_value(out);
 }
 

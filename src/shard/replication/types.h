@@ -1,10 +1,11 @@
-// What a shard keeps for bucket replication (rules.h): receipts, and removals.
+// What a shard keeps for bucket replication (rules.h): receipts, removals and doubts.
 //
 // Each destination is a consumer (consumers/types.h), but its events only name keys to look at.
 // What is left to do follows from the rows alone, so a gap in the events loses nothing:
 //
 //   a version whose CopyReceipt is empty or outdated     must be copied
 //   a Removal, which a permanently deleted version left  its copies may have to be deleted
+//   a Doubt                                              its key may have to be checked later
 #pragma once
 
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "shard/features.h"
+#include "shard/feed/types.h"
 #include "shard/types.h"
 
 namespace drumlin::shard {
@@ -23,6 +25,17 @@ struct VersionRecord {
 };
 // Stored. Of the version it has the id, the tags and the receipt of one remote.
 using Removal = VersionRecord;
+
+// Stored. A change that the destination may have, or may still get from a late request, although no
+// version here shows it: the version is deleted, a former primary has given the change up, or it is
+// a request that only corrects the destination. It is kept until such a request must have arrived.
+struct Doubt {
+  Event change;  // the rows are in the order of its time
+  // Otherwise its key is checked only if requests of that time are unknown (Scan::unsure_until).
+  bool must_check = false;
+  bool operator==(const Doubt&) const = default;
+  void fields(auto& a) { a(change, must_check); }
+};
 
 // Replaces a receipt of a version, or of its Removal. kNotFound: there is neither. kCut: later
 // versions of the key are buried now.
@@ -40,7 +53,8 @@ struct NoteCopy {
   void fields(auto& a) { a(bucket, incarnation, key, id, rank, receipt, on_top); }
 };
 
-// Without a key: some removals of a remote that is no destination any more. kCut: there are more.
+// Without a key: some removals and doubts of a remote that is no destination any more. kCut: there
+// are more.
 struct ForgetRemovals {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
@@ -50,6 +64,30 @@ struct ForgetRemovals {
   std::string key = {};
   std::vector<uint64_t> ids = {};
   void fields(auto& a) { a(incarnation, remote, key, ids); }
+};
+
+// New doubts get the time of the entry.
+struct ChangeDoubts {
+  static constexpr bool kGrows = false;  // they are removed again
+  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr uint32_t kLevel = kDoubts;
+  uint64_t incarnation = 0;
+  std::string remote;
+  std::vector<Doubt> added = {};
+  std::vector<Doubt> forgotten = {};
+  void fields(auto& a) { a(incarnation, remote, added, forgotten); }
+};
+
+// Query: the oldest doubts.
+struct ReadDoubts {
+  uint64_t incarnation = 0;
+  std::string remote;
+  uint32_t limit = 0;
+  void fields(auto& a) { a(incarnation, remote, limit); }
+};
+struct Doubts {
+  std::vector<Doubt> each;
+  void fields(auto& a) { a(each); }
 };
 
 // Query: versions of a key, the oldest first.

@@ -78,7 +78,7 @@ class FeedRecorder {
       return add_acks(key, *value);
     } else if (kind_of_item(name) == ItemKind::kUsers ||
                kind_of_item(name) == ItemKind::kBucketRecord ||
-               kind_of_item(name) == ItemKind::kRemoval) {
+               kind_of_item(name) == ItemKind::kRemoval || kind_of_item(name) == ItemKind::kDoubt) {
       SiteItem& item =
           add_item(std::string(name), value == nullptr ? std::nullopt : std::optional(*value));
       if (c_.state.level >= kSiteRights && holds_rights(name)) {
@@ -172,8 +172,11 @@ class FeedRecorder {
     DRUMLIN_ASSIGN(const ConsumerList now, decode_value<ConsumerList>(value, "consumers"));
     DRUMLIN_ASSIGN(const ConsumerList before,
                    read_consumers(c_.rows.below(), c_.keys, incarnation));
-    if (std::ranges::equal(now.each, before.each, {}, &Consumer::acked, &Consumer::acked))
-      return {};
+    const auto is_same = [](const Consumer& one, const Consumer& other) {
+      return one.acked == other.acked && std::ranges::equal(one.scan.rechecks, other.scan.rechecks,
+                                                            {}, &Recheck::sent, &Recheck::sent);
+    };
+    if (std::ranges::equal(now.each, before.each, is_same)) return {};
     DRUMLIN_ASSIGN(auto item, acks_item(c_.rows, c_.keys, c_.state, incarnation, now));
     if (item) row_.items.push_back(std::move(*item));
     return {};

@@ -179,7 +179,12 @@ uint64_t digest_of(const LargeBody& body) {
 ItemKind kind_of_item(std::string_view name) {
   if (name.empty()) return ItemKind::kMalformed;
   const char of_class = name.front();
-  if (name.starts_with(kRemovalRows)) return ItemKind::kRemoval;
+  if (name.starts_with(kRemovalRows)) {
+    // The key of a doubt, which follows the name of the remote, is empty.
+    const size_t end = name.find('\0', kRemovalRows.size() + kNumberBytes);
+    const bool has_key = end == std::string_view::npos || !name.substr(end + 1).starts_with('\0');
+    return has_key ? ItemKind::kRemoval : ItemKind::kDoubt;
+  }
   if (of_class == kRecordClass) return ItemKind::kBucketRecord;
   if (of_class == kBucketRowClass) return ItemKind::kBucketRow;
   if (of_class >= kFirstUsersClass && of_class <= kLastUsersClass && of_class != kRegistryClass)
@@ -190,6 +195,10 @@ ItemKind kind_of_item(std::string_view name) {
   const bool is_version = of_class == kObjectClass && name.size() > kBeforeKey + kAfterKey &&
                           name.find('\0', kBeforeKey) == name.size() - kAfterKey;
   return is_version ? ItemKind::kVersion : ItemKind::kMalformed;
+}
+
+uint64_t incarnation_of_doubt(std::string_view name) {
+  return Reader(name.substr(kRemovalRows.size())).u64_be();
 }
 
 std::string item_of_event(uint64_t incarnation, const EventOrigin& origin) {
@@ -305,6 +314,8 @@ std::string describe_item(std::string_view name, std::string_view bucket) {
       return "users, keys or policies";
     case ItemKind::kRemoval:
       return "a delete that waits for bucket replication";
+    case ItemKind::kDoubt:
+      return "a change that bucket replication may have to check";
     case ItemKind::kAcks:
       return "the progress of consumers";
     case ItemKind::kEvent:

@@ -4,6 +4,7 @@
 //   a bucket's row   0x11 | bucket name                                   BucketItem
 //   the catalogue    the row's key from its class on                      the row's value
 //   a removal        the same (replication/types.h)
+//   a doubt          the same
 //   an event         0x28 | incarnation u64be | its origin                Event; never compared
 //   consumers        0x2a | incarnation u64be                             AcksItem; never compared
 //
@@ -33,7 +34,8 @@ enum class ItemKind : uint8_t {
   kUsers,
   kAcks,
   kEvent,
-  kRemoval
+  kRemoval,
+  kDoubt
 };
 ItemKind kind_of_item(std::string_view name);
 // The item of a row of the catalogue, a bucket or consumers.
@@ -41,6 +43,8 @@ inline std::string item_of_row(std::string_view key) {
   return std::string(key.substr(Keys::kPrefixBytes));
 }
 
+// REQUIRES: the name is of kind kDoubt.
+uint64_t incarnation_of_doubt(std::string_view name);
 std::string item_of_event(uint64_t incarnation, const EventOrigin& origin);
 // Whether it tells of a change, and has no value that both sites keep.
 inline bool is_for_consumers(ItemKind kind) {

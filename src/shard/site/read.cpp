@@ -76,6 +76,8 @@ class PageBuilder {
       DRUMLIN_ASSIGN(item.bucket, names_.of(VersionName::parse(item.name).incarnation));
       const Status attached = with_body && item.value ? attach(item) : Status();
       if (!attached.is(Code::kCorrupt)) DRUMLIN_TRY(attached);
+    } else if (kind_of_item(item.name) == ItemKind::kDoubt) {
+      DRUMLIN_ASSIGN(item.bucket, names_.of(incarnation_of_doubt(item.name)));
     }
     bytes_ += item.name.size() + (item.value ? item.value->size() : 0) + item.bytes.size() +
               kBytesOfPart * item.parts.size();
@@ -211,7 +213,7 @@ Result<std::optional<AppendBase>> extended_by(const Source& from, const SiteItem
   return std::optional(AppendBase{id, content_of(base->version.object)});
 }
 
-// Without the feed, deletions and changes of the catalogue have left no trace.
+// Without the feed, changes of the catalogue have left no trace, and deletions only their doubts.
 // `settled`: the successor has the objects up to this version.
 Status list_later_versions(const Source& from, const ListLost& list, uint64_t settled,
                            PageBuilder& out) {
@@ -219,13 +221,17 @@ Status list_later_versions(const Source& from, const ListLost& list, uint64_t se
   DRUMLIN_ASSIGN(const ItemList items,
                  list_items(from.view, from.keys, std::nullopt, list.last, {}, kMaxComparedItems));
   for (const auto& [name, hash] : items.hashes) {
-    if (kind_of_item(name) != ItemKind::kVersion) continue;
+    const ItemKind kind = kind_of_item(name);
+    if (kind != ItemKind::kVersion && kind != ItemKind::kDoubt) continue;
     DRUMLIN_ASSIGN(auto value, read_item(from.view, from.keys, name));
     if (!value) continue;
-    DRUMLIN_ASSIGN(const auto version, VersionItem::decode(*value, VersionName::parse(name).id));
-    const ObjectRecord& object = version.kept.object;
-    if (object.version <= settled) continue;
-    DRUMLIN_TRY(out.add({name, std::move(value), object.modified, /*fresh=*/true}, false));
+    WallTime time{};
+    if (kind == ItemKind::kVersion) {
+      DRUMLIN_ASSIGN(const auto version, VersionItem::decode(*value, VersionName::parse(name).id));
+      if (version.kept.object.version <= settled) continue;
+      time = version.kept.object.modified;
+    }
+    DRUMLIN_TRY(out.add({name, std::move(value), time, /*fresh=*/true}, false));
     if (out.page.items.size() < list.limit) continue;
     out.page.last = name;
     out.page.more = true;

@@ -181,6 +181,9 @@ bool is_well_formed(const Context& c, const SiteItem& item) {
              (!item.value || decode_value<BucketRecord>(*item.value, "bucket record").ok());
     case ItemKind::kRemoval:
       return !item.value || decode_value<Removal>(*item.value, "removal").ok();
+    case ItemKind::kDoubt:
+      return c.state.level >= kDoubts &&
+             (!item.value || decode_value<Doubt>(*item.value, "doubt").ok());
     case ItemKind::kUsers:
       return c.keys.shard() == 0;
     case ItemKind::kMalformed:

@@ -33,6 +33,9 @@ struct ReceiptsTest : ::testing::Test {
   KeyVersions read(const std::string& remote = "far", const std::string& key = "k") const {
     return ask<KeyVersions>(ReadVersions{kIncarnation, key, 0, 100, remote});
   }
+  std::vector<Doubt> doubts(const std::string& remote = "far") const {
+    return ask<Doubts>(ReadDoubts{kIncarnation, remote, 100}).each;
+  }
   static Ids ids_of(const std::vector<VersionRecord>& versions) {
     Ids out;
     for (const VersionRecord& each : versions)
@@ -159,8 +162,51 @@ TEST_F(ReceiptsTest, OnlyTheRemovalsOfAFormerDestinationAreForgottenAtOnce) {
   for (const Payload& each : upkeep.value())
     r.run(each);
   EXPECT_EQ(ids_of(read().removals), Ids{});
+  EXPECT_TRUE(doubts().empty());
   r.run(ForgetRemovals{kIncarnation, "other"});
   EXPECT_EQ(ids_of(read("other").removals), Ids{version.id});
+}
+
+TEST_F(ReceiptsTest, ADeletedVersionLeavesADoubtThatOutlastsItsRemoval) {
+  const ObjectRecord version = write();
+  r.run(removal_of(version));
+  r.run(ForgetRemovals{kIncarnation, "far", "k", {version.id}});
+  ASSERT_EQ(doubts().size(), 1U);
+  EXPECT_EQ(doubts()[0].change.key, "k");
+  EXPECT_EQ(doubts()[0].change.size, version.size);
+  EXPECT_FALSE(doubts()[0].must_check);
+  r.run(ChangeDoubts{kIncarnation, "far", {}, doubts()});
+  EXPECT_TRUE(doubts().empty());
+  EXPECT_EQ(doubts("other").size(), 1U);
+}
+
+TEST_F(ReceiptsTest, AnExpiredVersionLeavesADoubtOnlyWhereItHasACopy) {
+  const ObjectRecord version = write();
+  note(version);
+  run_by(Author::Means::kRule, removal_of(version));
+  EXPECT_EQ(doubts().at(0).change.by.means, Author::Means::kRule);
+  EXPECT_TRUE(doubts("other").empty());
+}
+
+TEST_F(ReceiptsTest, AChangeThatAFormerPrimaryHasGivenUpOutlastsAGap) {
+  Event lost;
+  lost.key = "lost";
+  ASSERT_EQ(r.run(ResendEvent{"b", kIncarnation, "replication:far", lost}).code, Code::kOk);
+  r.run(TrimFeed{"b", kIncarnation, {}, 1, 1});
+  ASSERT_EQ(doubts().size(), 1U);
+  EXPECT_EQ(doubts()[0].change.key, "lost");
+  EXPECT_TRUE(doubts()[0].must_check);
+  EXPECT_TRUE(doubts("other").empty());
+}
+
+TEST_F(ReceiptsTest, ABucketWaitsForItsRemovalsButNotForItsDoubts) {
+  const ObjectRecord version = write();
+  r.run(removal_of(version));
+  CloseRowIfEmpty close{{"b", kIncarnation, epoch}};
+  close.awaited = {"far"};
+  EXPECT_EQ(r.run(close).code, Code::kFailedPrecondition);
+  r.run(ForgetRemovals{kIncarnation, "far", "k", {version.id}});
+  EXPECT_EQ(r.run(close).code, Code::kOk);
 }
 
 TEST_F(ReceiptsTest, VersionsAreReadInPagesOrFromTheNewestCopy) {

@@ -71,12 +71,13 @@ class TwoSites : public testing::Test {
         AckFeed{"b", kIncarnation, "g", first.consumers.at(0).consumer.id, 0, first.through});
     ASSERT_EQ(awaited_events(primary_).size(), 2U);
   }
-  // The standby gives up its own history, and compares itself with the primary.
-  void fail_back() {
+  // The standby gives up its own history, and compares itself with the primary. Returns the number
+  // of entries that the publication has taken.
+  size_t fail_back(uint32_t rows = 1) {
     standby_.run(SetSite{kRevision + 2, SiteRole::kStandby, kFirstEpoch, 2});
     CompareItems compare{{kFirstEpoch, {}}, {}, {}, {}, {}, /*max_bytes=*/1, /*with_events=*/true};
     for (uint64_t step = 0; step == 0 || !compare.after.empty(); ++step) {
-      ASSERT_LT(step, 10U);
+      DRUMLIN_CHECK(step < 10);
       const std::string bytes = primary_.shard.query(primary_.kv, encode_query(compare)).value();
       SitePage page = decode_value<SitePage>(bytes, "").value();
       for (SiteItem& item : page.items)
@@ -84,8 +85,10 @@ class TwoSites : public testing::Test {
       standby_.run(Stage{kRevision + 2, page.items, {}, {page.last}, false, step});
       compare.after = page.last;
     }
-    while (standby_.run(Publish{kRevision + 2, {}, true, 1}).detail == Detail::kCut) {
-    }
+    size_t entries = 1;
+    while (standby_.run(Publish{kRevision + 2, {}, true, rows}).detail == Detail::kCut)
+      ++entries;
+    return entries;
   }
   static uint64_t write_in_new_term(Replica& site, WallTime time) {
     site.term = site.term + 1;
@@ -264,6 +267,14 @@ TEST_F(TwoSites, TheFeedBringsTheEventsAsTheyWereRecorded) {
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
+TEST_F(TwoSites, TheStandbyGetsTheDoubtsOfBucketReplication) {
+  primary_.run(ChangeDoubts{kIncarnation, "far", {Doubt()}});
+  stage(end_of_log());
+  publish();
+  EXPECT_EQ(kind_of_item(items_of(standby_).at(0).first), ItemKind::kDoubt);
+  EXPECT_EQ(items_of(standby_), items_of(primary_));
+}
+
 TEST_F(TwoSites, ARefillDropsTheStagedEventsOfTheHistoryThatItGivesUp) {
   record_three_events();
   stage(end_of_log());
@@ -289,12 +300,13 @@ TEST_F(TwoSites, ABucketThatAFailBackRevivesHasNoEventsOfItsEarlierLife) {
   standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch, 1});
   standby_.open_row();
   standby_.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}});
-  standby_.run(put("lost", "", kIncarnation, 2));
+  for (int i = 0; i < 1100; ++i)
+    standby_.run(put("lost", "", kIncarnation, 2));
   standby_.run(del("lost", kIncarnation, 2));
   ASSERT_EQ(standby_.run(CloseRowIfEmpty{{"b", kIncarnation, 2}}).code, Code::kOk);
   ASSERT_EQ(standby_.run(RemoveRow{"b", kIncarnation, 2}).code, Code::kOk);
   ASSERT_EQ(standby_.run(InstallRow{"b", kIncarnation + 1, 1}).code, Code::kOk);
-  fail_back();
+  EXPECT_EQ(fail_back(/*rows=*/100), 3U) << "an entry drops at most 500 events";
   EXPECT_EQ(check_row_owners(standby_.kv, standby_.shard.keys()).value(), "");
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
