@@ -12,11 +12,14 @@ from collections.abc import Mapping
 
 from tree import ROOT, Tree
 
+import guard_outcomes
+import mutant_blocks
 import mutant_patches
 import mutant_runs
 import mutant_schemata
 import mutant_score
 import mutant_sites
+import mutant_trials
 from mutant_build import Failure, Unit
 from mutant_runs import Run
 from mutant_score import DIES, EQUIVALENT, SURVIVES, Journal, Result
@@ -297,6 +300,91 @@ class Runs(unittest.TestCase):
         for script in ("kill -TERM $$", """echo '{"outcome": "fail", "class": "crash/Interrupt"}'"""):
             with self.assertRaises(KeyboardInterrupt):
                 self.run_script(script)
+
+
+def output_of(source: str, slots: list[int]) -> list[str]:
+    """What the program prints with each of these mutants switched on."""
+    with Tree({"a.cpp": mutant_sites.switch() + source}) as root:
+        subprocess.run(["c++", "-std=c++20", "-w", "a.cpp"], cwd=root, check=True)
+        return [subprocess.run([f"{root}/a.out"], env={"DRUMLIN_MUTANT": str(slot)}, capture_output=True, text=True,
+                               check=True).stdout for slot in slots]
+
+
+class Blocks(unittest.TestCase):
+    ORIGINAL = """#include <cstdio>
+constexpr int kStep = 1;  // {
+constexpr int twice(int a) { return 2 * a; }
+void hook() {}
+int main() {
+  int sum = 0;
+  for (int i = 0; i < 4; i += kStep) {
+    if (i == 2) continue;
+    switch (i) {
+      case 1:
+        sum += 100;
+    }
+    sum += twice(i);
+  }
+  hook();
+  const int parts[] = {sum, 7};
+  std::printf("{%d", parts[0] + parts[1]);
+}
+"""
+
+    def change(self, old: str, new: str) -> mutant_blocks.FileChange | None:
+        self.assertEqual(self.ORIGINAL.count(old), 1)
+        return mutant_blocks.change_of(self.ORIGINAL, self.ORIGINAL.replace(old, new))
+
+    def test_each_switch_acts_like_its_patch(self) -> None:
+        edits = [("continue", "break"), ("100", "200"), ("i < 4", "i < 2"), ("sum, 7", "sum, 8"),
+                 ("hook() {}", 'hook() { std::printf("a"); }'), ("hook() {}", 'hook() { std::printf("b"); }')]
+        changes = {slot: change for slot, edit in enumerate(edits, 1) if (change := self.change(*edit))}
+        self.assertEqual(output_of(mutant_blocks.schema(self.ORIGINAL, changes), list(range(7))),
+                         ["{115", "{109", "{215", "{109", "{116", "a{115", "b{115"])
+
+    def test_the_innermost_block_of_statements_is_switched(self) -> None:
+        change = self.change("100", "200")
+        assert change is not None
+        self.assertEqual([one.text.split()[0] for one in change.replacements], ["if"])
+
+    def test_declarations_and_constants_cannot_be_switched(self) -> None:
+        for edit in (("kStep = 1", "kStep = 2"), ("2 * a", "3 * a"), ("void hook", "static void hook")):
+            self.assertIsNone(self.change(*edit), edit)
+
+    def test_an_error_blames_its_patch(self) -> None:
+        edits = {3: "unknown", 4: "break"}
+        changes = {slot: change for slot, new in edits.items() if (change := self.change("continue", new))}
+        with Tree({"a.cpp": mutant_sites.switch() + mutant_blocks.schema(self.ORIGINAL, changes)}) as root:
+            done = subprocess.run(["c++", "-std=c++20", "-fsyntax-only", "a.cpp"], cwd=root, capture_output=True,
+                                  text=True, check=False)
+        self.assertEqual(mutant_blocks.blamed(done.stderr), {3})
+
+
+class KillingRuns(unittest.TestCase):
+    def test_only_the_rows_of_dead_mutants_change(self) -> None:
+        text = "before\n| `b` | x | vote | default mix | 7 |\n| `c` | y | log | default mix | 2 |\nafter\n"
+        with Tree({"README.md": text}) as root:
+            page = pathlib.Path(root, "README.md")
+            fields = {"what": "z", "scenario": "scenarios/a.scenario"}
+            mutant_trials.record(page, [mutant_trials.Trial("a", fields, "dies", "safety/cut", killing_run=31),
+                                        mutant_trials.Trial("b", fields, "SURVIVES")])
+            self.assertEqual(mutant_trials.killing_runs(page), {"a": 31, "b": 7, "c": 2})
+            self.assertTrue(page.read_text().startswith("before\n| `a` | z | cut | a.scenario | 31 |\n| `b` | x |"))
+            self.assertTrue(page.read_text().endswith("| 2 |\nafter\n"))
+
+
+class Guards(unittest.TestCase):
+    def test_conditions_with_one_outcome_are_listed(self) -> None:
+        code = "int main() { for (int i = 0; i < 3; ++i) { if (i > 5 && i != 7) return 1; } }"
+        slots = {site: slot for slot, site in enumerate((s for s in sites_of(code) if s.kind == "condition"), 1)}
+        recording = guard_outcomes.recording(INCLUDES + code, slots)
+        with Tree({**HEADERS, "a.cpp": mutant_sites.switch() + recording, "marks": ""}) as root:
+            subprocess.run(["c++", "-std=c++20", "-w", "a.cpp"], cwd=root, check=True)
+            subprocess.run([f"{root}/a.out"], env={"DRUMLIN_MUTANT_MARKS": f"{root}/marks"}, check=True)
+            tally = guard_outcomes.Tally(slots)
+            tally.add(pathlib.Path(root, "marks").read_bytes())
+        self.assertEqual(tally.undecided({PATH: INCLUDES + code}),
+                         [f"{PATH}:3: never true (1 runs): i > 5", f"{PATH}:3: never reached (0 runs): i != 7"])
 
 
 class Pieces(unittest.TestCase):

@@ -1,26 +1,25 @@
-"""Tries the mutants that are written by hand: the patches in scenarios/mutants."""
+"""Plants the mutants that are written by hand: the patches in scenarios/mutants."""
 
 from __future__ import annotations
 
 import collections
+import concurrent.futures
 import dataclasses
-import json
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+import zlib
 from collections.abc import Mapping, Sequence
-from typing import Any
 
+import mutant_blocks
 import mutant_sites
 from mutant_build import Build, Failure, Unit
-from mutant_runs import measured, run_seed
 
 # Compiling a batch's patched files apart from the rest pays from this many patches on.
 _PATCHES_TO_SPLIT = 3
-_RUNS_OF_A_PLAN = 40  # unless the patch has a budget
-_CPU_LIMIT_S = 30  # of one seed; no sound run of the default mix needs as much
+_SLOTS = 20_000  # the line numbers of their blocks must fit into 31 bits
 
 
 def header(patch: pathlib.Path) -> dict[str, str]:
@@ -65,125 +64,81 @@ def pieces(unit: Unit, patches_of: Mapping[str, int]) -> list[Unit]:
     return [dataclasses.replace(unit, sources=group) for group in groups if group]
 
 
-@dataclasses.dataclass
-class Trial:
-    """What became of one mutant."""
-
-    name: str
-    fields: dict[str, str]
-    verdict: str = ""
-    why: str = ""
-    seeds: int = 0
-    cpu_s: float = 0.0
-
-    def line(self) -> str:
-        return f"{self.name:<38} {self.verdict:<14} {self.seeds:>5} seeds {self.cpu_s:>7.1f} CPU-s  {self.why}"
-
-    def row(self) -> str:
-        return (f"| {self.name} | {self.fields.get('what', '')} | {self.verdict} | {self.why} | {self.seeds} "
-                f"| {self.cpu_s:.1f} |")
-
-
-def write_table(path: str, trials: Sequence[Trial]) -> None:
-    lines = ["| mutant | what is wrong | verdict | caught by | seeds | CPU-seconds |", "|---|---|---|---|---:|---:|"]
-    lines += [trial.row() for trial in sorted(trials, key=lambda trial: trial.name)]
-    pathlib.Path(path).write_text("\n".join(lines) + "\n", encoding="utf-8")
-
-
 @dataclasses.dataclass(frozen=True)
-class Rules:
-    """How long a mutant may live, and where."""
+class Program:
+    path: pathlib.Path
+    slot: int = 0  # of the mutant that is switched on; 0: none
 
-    seeds: int
-    default_mix: bool = False
-    cpu_s: float | None = None  # only in the default mix
+    def environment(self) -> dict[str, str]:
+        return {"DRUMLIN_MUTANT": str(self.slot)}
 
 
-class Bench:
-    def __init__(self, build: Build, patches: Sequence[pathlib.Path], rules: Rules) -> None:
-        self._build, self._rules = build, rules
-        self._patches_of = collections.Counter(path for patch in patches for path in paths_of(patch))
+class Switchboard:
+    """One program with all the patches that a switch can make (mutant_blocks.py)."""
 
-    def fails_clean(self, plan: str) -> bool:
-        return self._run_plan(self._build.program, plan, 0)[0]["outcome"] == "fail"
+    def __init__(self, build: Build, patches: Sequence[pathlib.Path], jobs: int) -> None:
+        self._build = build
+        self._changes: dict[int, dict[str, mutant_blocks.FileChange]] = {}
+        # A slot depends only on the name, so that a new patch leaves most schemata in the compiler cache.
+        self.slots: dict[pathlib.Path, int] = {}
+        for patch in patches:
+            if changes := self._switchable(patch):
+                slot = zlib.crc32(patch.stem.encode()) % _SLOTS + 1
+                while slot in self._changes:
+                    slot += 1
+                self.slots[patch], self._changes[slot] = slot, changes
+        self._refused: set[int] = set()
+        paths = {path for changes in self._changes.values() for path in changes}
+        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+            objects = list(pool.map(self._compile, [unit for unit in build.units if paths & set(unit.sources)]))
+        self.slots = {patch: slot for patch, slot in self.slots.items() if slot not in self._refused}
+        self.program = build.link(objects, build.scratch / f"switched-{build.program.name}")
 
-    def try_mutant(self, patch: pathlib.Path) -> Trial:
-        trial = Trial(patch.stem, header(patch))
-        missing = {"what", "checker"} - trial.fields.keys()
-        if self._rules.default_mix and not missing:
-            trial.fields = {"what": trial.fields["what"], "checker": "any"}
-        with tempfile.TemporaryDirectory(dir=self._build.scratch) as folder:
+    def _switchable(self, patch: pathlib.Path) -> dict[str, mutant_blocks.FileChange]:
+        try:
+            texts = patched(self._build.root, patch)
+        except Failure:
+            return {}  # it is reported when it is planted alone
+        changes = {}
+        for path, text in texts.items():
+            change = mutant_blocks.change_of(mutant_sites.read(self._build.root / path), text)
+            if change is None or path.endswith(".h"):
+                return {}
+            changes[path] = change
+        return changes
+
+    def _compile(self, unit: Unit) -> pathlib.Path:
+        """A patch that does not compile behind the switch is left out, so that it does not stop all others."""
+        while True:
+            by_path: dict[str, dict[int, mutant_blocks.FileChange]] = collections.defaultdict(dict)
+            for slot in self._changes.keys() - self._refused:
+                for path in self._changes[slot].keys() & set(unit.sources):
+                    by_path[path][slot] = self._changes[slot][path]
+            schemata = {path: mutant_blocks.schema(mutant_sites.read(self._build.root / path), changes)
+                        for path, changes in by_path.items()}
             try:
-                if missing:
-                    raise Failure("NO HEADER", f"wants # {', # '.join(sorted(missing))}")
-                report = self._hunt(trial, self._plant(patch, pathlib.Path(folder) / "drumlin-sim"))
+                return self._build.compile(unit, schemata, mutant_sites.switch())
             except Failure as failure:
-                trial.verdict, trial.why = failure.verdict, failure.why
-                return trial
-        if report is None:
-            trial.verdict = "SURVIVES"
-        elif {"any", report["class"].split("/")[-1], report["class"]} & set(trial.fields["checker"].split()):
-            trial.verdict, trial.why = "dies", report["class"]
-        else:
-            trial.verdict = "DIES OTHERWISE"
-            trial.why = f"{report['class']}, not {trial.fields['checker']}: {report.get('detail', '')}"
-        return trial
+                present = {slot for changes in by_path.values() for slot in changes}
+                if not present:
+                    raise
+                self._refused |= mutant_blocks.blamed(failure.output) & present or present
 
-    def _plant(self, patch: pathlib.Path, program: pathlib.Path) -> pathlib.Path:
-        changed = patched(self._build.root, patch)
-        units = list(dict.fromkeys(unit for path in changed for unit in self._build.units_of(path)))
+
+class Planter:
+    """Gives each patch a program: the shared one, or else one of its own."""
+
+    def __init__(self, build: Build, patches: Sequence[pathlib.Path], jobs: int) -> None:
+        self.build = build
+        self.shared = Switchboard(build, patches, jobs)
+        self._patches_of = collections.Counter(path for patch in patches if patch not in self.shared.slots
+                                               for path in paths_of(patch))
+
+    def plant(self, patch: pathlib.Path, folder: pathlib.Path) -> Program:
+        if patch in self.shared.slots:
+            return Program(self.shared.program, self.shared.slots[patch])
+        changed = patched(self.build.root, patch)
+        units = list(dict.fromkeys(unit for path in changed for unit in self.build.units_of(path)))
         if not any(path.endswith(".h") for path in changed):
             units = [piece for unit in units for piece in pieces(unit, self._patches_of)]
-        return self._build.link([self._build.compile(unit, changed) for unit in units], program)
-
-    def _hunt(self, trial: Trial, program: pathlib.Path) -> dict[str, Any] | None:
-        """The report of the run that failed first, if one did."""
-        root = self._build.root
-        if "test" in trial.fields:
-            code, out, trial.cpu_s = measured([program, f"--gtest_filter={trial.fields['checker']}.*"])
-            # A planted bug may also end the test by a failed check.
-            return {"class": trial.fields["checker"]} if code != 0 and "[ RUN " in out else None
-        if "plan" in trial.fields:
-            return self._hunt_by_plan(trial, program)
-        if self._rules.cpu_s is not None:
-            return self._hunt_for(trial, program, self._rules.cpu_s)
-        budget = int(trial.fields.get("budget", self._rules.seeds))
-        command: list[str | pathlib.Path] = [program, "swarm", "--seeds", f"1..{budget}", "--jobs", "1",
-                                             "--stop-at-failure", "--out", program.parent]
-        if "scenario" in trial.fields:
-            command += ["--scenario", root / trial.fields["scenario"]]
-        _, out, trial.cpu_s = measured(command)
-        lines = [json.loads(line) for line in out.splitlines()]
-        trial.seeds = lines[-1]["runs"]
-        return next((line for line in lines[:-1] if line["outcome"] == "fail"), None)
-
-    def _run_plan(self, program: pathlib.Path, plan: str, variation: int) -> tuple[dict[str, Any], float]:
-        """The report and the CPU seconds. Variation 0 is the plan itself."""
-        _, out, cpu_s = measured([program, "run", "--plan", self._build.root / plan,
-                                  *(["--vary", str(variation)] if variation else [])])
-        if not out.strip():
-            raise Failure("PLAN DOES NOT RUN", f"no report; for the cause, run: drumlin-sim run --plan {plan}")
-        return json.loads(out.splitlines()[-1]), cpu_s
-
-    def _hunt_by_plan(self, trial: Trial, program: pathlib.Path) -> dict[str, Any] | None:
-        """Any change of the product shifts a plan's timing, so the plan's variations get their turn too."""
-        plan = trial.fields["plan"]
-        for variation in range(int(trial.fields.get("budget", min(_RUNS_OF_A_PLAN, self._rules.seeds)))):
-            report, cpu_s = self._run_plan(program, plan, variation)
-            trial.seeds += 1
-            trial.cpu_s += cpu_s
-            if report["outcome"] != "fail":
-                continue
-            if variation > 0 and self._run_plan(self._build.program, plan, variation)[0]["outcome"] == "fail":
-                raise Failure("CLEAN RUN FAILS", report["replay"])
-            return report
-        return None
-
-    def _hunt_for(self, trial: Trial, program: pathlib.Path, budget_s: float) -> dict[str, Any] | None:
-        while trial.cpu_s < budget_s and trial.seeds < self._rules.seeds:
-            trial.seeds += 1
-            run = run_seed(program, trial.seeds, _CPU_LIMIT_S)
-            trial.cpu_s += run.cpu_s
-            if run.outcome == "fail" and trial.cpu_s <= budget_s:
-                return {"class": run.failure, "detail": run.detail}
-        return None
+        return Program(self.build.link([self.build.compile(unit, changed) for unit in units], folder / "mutant"))

@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+SLOTS = 1 << 20  # as in mutant_switch.h
 _INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
@@ -52,3 +53,10 @@ def run_seed(program: pathlib.Path, seed: int, cpu_limit_s: int, environment: Ma
         raise KeyboardInterrupt
     return Run(report["outcome"], report.get("class", ""), report.get("detail", ""), report.get("trace_hash", ""),
                cpu_s)
+
+
+def run_marked(program: pathlib.Path, seed: int, cpu_limit_s: int) -> tuple[Run, bytes]:
+    """A run of a schema without a mutant, and the two marks of each slot (mutant_switch.h)."""
+    with tempfile.NamedTemporaryFile(dir=program.parent) as file:
+        run = run_seed(program, seed, cpu_limit_s, {"DRUMLIN_MUTANT_MARKS": file.name})
+        return run, file.read().ljust(2 * SLOTS, b"\0")

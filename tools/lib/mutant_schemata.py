@@ -8,8 +8,7 @@ import hashlib
 import json
 import pathlib
 import re
-import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import mutant_runs
 import mutant_sites
@@ -19,12 +18,11 @@ from mutant_sites import Site
 
 ROOMS = ("shard", "txn", "router", "replica", "wal", "node", "membership", "drives", "placement")
 _LIB = pathlib.Path(__file__).resolve().parent
-_SLOTS = 1 << 20  # as in mutant_switch.h
-_SLOTS_PER_FILE = 2048  # fixed, so that a change of one file leaves the schemata of the others in the compiler cache
+_SLOTS_PER_FILE = 1024  # fixed, so that a change of one file leaves the schemata of the others in the compiler cache
 _CLEAN_CPU_LIMIT_S = 300
 
 
-def all_sites(build: Build) -> list[Site]:
+def all_sites(build: Build, rooms: Sequence[str] = ROOMS) -> list[Site]:
     """Parses only the files that have changed since the last call."""
     rules = (_LIB / "mutant_finder.py").read_bytes() + (_LIB / "mutant_sites.py").read_bytes()
 
@@ -33,12 +31,13 @@ def all_sites(build: Build) -> list[Site]:
         return build.kept / "sites" / f"{key}.json"
 
     sites = []
-    for room in ROOMS:
-        paths = sorted(path for unit in build.units for path in unit.sources if path.startswith(f"src/{room}/"))
-        if stale := [path for path in paths if not cache(path).exists()]:
-            for path, found in _find(build, stale).items():
-                write_atomically(cache(path), json.dumps([dataclasses.asdict(site) for site in found]))
-        sites += [Site(**fields) for path in paths for fields in json.loads(cache(path).read_bytes())]
+    for room in rooms:
+        for unit in build.units:
+            paths = [path for path in unit.sources if path.startswith(f"src/{room}/")]
+            if stale := [path for path in paths if not cache(path).exists()]:
+                for path, found in _find(build, stale).items():
+                    write_atomically(cache(path), json.dumps([dataclasses.asdict(site) for site in found]))
+            sites += [Site(**fields) for path in paths for fields in json.loads(cache(path).read_bytes())]
     return sites
 
 
@@ -58,7 +57,7 @@ def assign_slots(sites: Sequence[Site]) -> dict[Site, int]:
     slots = {}
     for number, path in enumerate(paths):
         own = [site for site in sites if site.path == path]
-        if len(own) >= _SLOTS_PER_FILE or len(paths) * _SLOTS_PER_FILE > _SLOTS:
+        if len(own) >= _SLOTS_PER_FILE or len(paths) * _SLOTS_PER_FILE > mutant_runs.SLOTS:
             raise Failure("DOES NOT BUILD", f"{path}: the switch has too few slots")
         slots.update({site: slot for slot, site in enumerate(own, number * _SLOTS_PER_FILE + 1)})
     return slots
@@ -76,28 +75,28 @@ def blamed(output: str, sites: Sequence[Site], texts: Mapping[str, str]) -> set[
 
 
 class Schemata:
-    def __init__(self, build: Build, sites: Sequence[Site], jobs: int) -> None:
-        self._build = build
-        self._slots = assign_slots(sites)
+    def __init__(self, build: Build, sites: Sequence[Site], jobs: int,
+                 rewrite: Callable[[str, Mapping[Site, int]], str] = mutant_sites.schema) -> None:
+        self._build, self._rewrite = build, rewrite
+        self.slots = assign_slots(sites)
         self.unbuildable: set[Site] = set()
         paths = {site.path for site in sites}
         units = [unit for unit in build.units if paths.intersection(unit.sources)]
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             objects = list(pool.map(self._compile, units))
-        self._program = build.link(objects, build.scratch / "drumlin-sim")
+        self.program = build.link(objects, build.scratch / "drumlin-sim")
         # Results are valid for as long as this stays the same.
-        self.identity = hashlib.sha256(self._program.read_bytes()).hexdigest()[:16]
+        self.identity = hashlib.sha256(self.program.read_bytes()).hexdigest()[:16]
 
     def _compile(self, unit: Unit) -> pathlib.Path:
         """A site whose schema does not compile is set aside, so that it does not stop all others."""
-        switch = mutant_sites.read(_LIB / "mutant_switch.h").replace("#pragma once\n", "")
         texts = {path: mutant_sites.read(self._build.root / path) for path in unit.sources}
         while True:
-            sites = [site for site in self._slots if site.path in texts and site not in self.unbuildable]
-            changed = {path: mutant_sites.schema(text, {site: self._slots[site] for site in sites if site.path == path})
+            sites = [site for site in self.slots if site.path in texts and site not in self.unbuildable]
+            changed = {path: self._rewrite(text, {site: self.slots[site] for site in sites if site.path == path})
                        for path, text in texts.items()}
             try:
-                return self._build.compile(unit, changed, switch)
+                return self._build.compile(unit, changed, mutant_sites.switch())
             except Failure as failure:
                 culprits = blamed(failure.output, sites, texts)
                 if not culprits:
@@ -106,14 +105,12 @@ class Schemata:
 
     def run_clean(self, seed: int) -> tuple[Run, list[str], list[str]]:
         """A run without a mutant, the sites that it reached, and those whose mutant would have acted differently."""
-        with tempfile.NamedTemporaryFile(dir=self._build.scratch) as file:
-            run = mutant_runs.run_seed(self._program, seed, _CLEAN_CPU_LIMIT_S, {"DRUMLIN_MUTANT_MARKS": file.name})
-            marks = file.read().ljust(2 * _SLOTS, b"\0")
-        return (run, [site.name for site, slot in self._slots.items() if marks[2 * slot]],
-                [site.name for site, slot in self._slots.items() if marks[2 * slot + 1]])
+        run, marks = mutant_runs.run_marked(self.program, seed, _CLEAN_CPU_LIMIT_S)
+        return (run, [site.name for site, slot in self.slots.items() if marks[2 * slot]],
+                [site.name for site, slot in self.slots.items() if marks[2 * slot + 1]])
 
     def run_original(self, seed: int) -> Run:
         return mutant_runs.run_seed(self._build.program, seed, _CLEAN_CPU_LIMIT_S)
 
     def run_mutant(self, site: Site, seed: int, cpu_limit_s: int) -> Run:
-        return mutant_runs.run_seed(self._program, seed, cpu_limit_s, {"DRUMLIN_MUTANT": str(self._slots[site])})
+        return mutant_runs.run_seed(self.program, seed, cpu_limit_s, {"DRUMLIN_MUTANT": str(self.slots[site])})

@@ -39,6 +39,11 @@ def read(path: pathlib.Path) -> str:
     return path.read_text(encoding="latin-1")
 
 
+def switch() -> str:
+    """What precedes a schema."""
+    return read(pathlib.Path(__file__).with_name("mutant_switch.h")).replace("#pragma once\n", "")
+
+
 def one_line(text: str) -> str:
     return " ".join(text.split())
 
@@ -83,13 +88,13 @@ def _wrapping(site: Site, slot: int, text: str) -> tuple[str, str]:
     return f"({active} ? {one_line(site.replacement)} : ", ")"
 
 
-def schema(text: str, slots: Mapping[Site, int]) -> str:
-    """Every line keeps its number, and every operand is still evaluated once."""
+def wrapped(text: str, wrappings: Mapping[Site, tuple[str, str]]) -> str:
+    """The text with something before and after each site. The operator of a comparison becomes a comma."""
     kinds = list(OPERATORS)
-    outer_first = sorted(slots, key=lambda site: (site.start, -site.end, kinds.index(site.kind)))
+    outer_first = sorted(wrappings, key=lambda site: (site.start, -site.end, kinds.index(site.kind)))
     edits: list[tuple[int, int, int, str]] = []  # offset, order at that offset, characters removed, text inserted
     for depth, site in enumerate(outer_first, 1):
-        before, after = _wrapping(site, slots[site], text)
+        before, after = wrappings[site]
         edits += [(site.start, depth, 0, before), (site.end, -depth, 0, after)]
         if site.kind == "comparison":
             edits.append((site.sign, 0, len(sign_of(site, text)), ","))
@@ -98,3 +103,8 @@ def schema(text: str, slots: Mapping[Site, int]) -> str:
         parts += [text[done:offset], inserted]
         done = offset + removed
     return "".join(parts) + text[done:]
+
+
+def schema(text: str, slots: Mapping[Site, int]) -> str:
+    """Every line keeps its number, and every operand is still evaluated once."""
+    return wrapped(text, {site: _wrapping(site, slot, text) for site, slot in slots.items()})

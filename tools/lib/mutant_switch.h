@@ -1,4 +1,5 @@
-// The run-time switch of mutant schemata (mutant_sites.py). Each mutation site has a slot.
+// The run-time switch of mutant schemata (mutant_sites.py, mutant_blocks.py). Each mutation site or
+// patch has a slot.
 //
 //   DRUMLIN_MUTANT        the slot whose mutant is active; unset: none
 //   DRUMLIN_MUTANT_MARKS  a file that receives the marks of this process and its children
@@ -18,7 +19,7 @@ struct Marks {
   bool differed;  // the mutant would have done something else than the original
 };
 
-constexpr int kSlots = 1 << 20;  // as in mutant_schemata.py
+constexpr int kSlots = 1 << 20;  // as in mutant_runs.py
 alignas(4096) inline Marks marks[kSlots];
 
 inline int read_environment() {
@@ -47,6 +48,12 @@ inline const int active_slot = read_environment();
 [[gnu::always_inline]] inline bool choose(int slot, bool original, bool mutated) {
   marks[slot].reached = true;
   return original == mutated ? original : original != active(slot);
+}
+
+// For tools/guards, where the two marks mean that the condition was false, and that it was true.
+[[gnu::always_inline]] inline bool outcome(int slot, bool value) {
+  (value ? marks[slot].differed : marks[slot].reached) = true;
+  return value;
 }
 
 template <typename A, typename B>
