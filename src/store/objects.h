@@ -42,6 +42,8 @@ struct CreateBucket {
   // The number of shards for its keys. 0: 16, or all if there are fewer. kInvalidArgument: the
   // cluster has too few.
   uint32_t partitions = 0;
+  // Also kAlreadyExists if it only completes the creation that another request has begun.
+  bool only_new = false;
 };
 
 // kNotFound; kFailedPrecondition: not empty; kAborted: a concurrent change.
@@ -64,6 +66,9 @@ struct Configure {
   std::string bucket;
   std::string item;
   std::string value;
+  // Incarnation and epoch of the record that the value was checked against. kAborted: the bucket
+  // has changed since.
+  std::optional<std::pair<uint64_t, uint64_t>> checked_against = {};
 };
 
 // Each bucket as it was at some moment of the call; a long list is not a snapshot.

@@ -121,7 +121,8 @@ Result<Response> create_namespace(const KvCall& call) {
   }
   const auto partitions = partitions_in(call.exchange.head().target);
   if (!partitions) return call.bad_request("known: partitions=N, which is 1, 4, 16, 64 or 256");
-  const Status made = call.ask(store::CreateBucket{call.bucket, *partitions}).status();
+  const Status made =
+      call.ask(store::CreateBucket{call.bucket, *partitions, /*only_new=*/true}).status();
   if (made.is(Code::kTooLarge)) {
     return call.refuse(409, "LimitReached",
                        "you have as many buckets and namespaces as a user may have: "
@@ -132,7 +133,12 @@ Result<Response> create_namespace(const KvCall& call) {
   // The creator need not have the permission to read the namespace.
   const auth::Action read_action =
       made.ok() ? call.permission.action : auth::Action("kv:GetNamespace");
-  DRUMLIN_ASSIGN(const auto record, call.ask(read_action, store::GetBucket{call.bucket}));
+  auto found = call.ask(read_action, store::GetBucket{call.bucket});
+  if (found.is(Code::kNotFound)) {
+    if (made.ok()) return json_response({{"name", call.name}}, 201);  // and deleted since
+    return Status(Code::kAborted, "the namespace was deleted meanwhile: try again");
+  }
+  DRUMLIN_ASSIGN(const auto record, std::move(found));
   if (*partitions != 0 && record.partitions != *partitions) {
     return call.refuse(409, "AlreadyExists",
                        "the namespace " + in_quotes(call.name) + " is there, with " +

@@ -298,7 +298,8 @@ Result<std::vector<store::NarrowBucket>> Buckets::find_narrow(Instant deadline) 
   return out;
 }
 
-Status Buckets::create(std::string_view name, const Call& call, uint32_t partitions) {
+Status Buckets::create(std::string_view name, const Call& call, uint32_t partitions,
+                       bool only_new) {
   DRUMLIN_TRY(auth::authorize(call.access, {name}));
   const uint32_t shards = shards_.shards();
   if (partitions > shards) {
@@ -330,7 +331,9 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
   }
   DRUMLIN_TRY(status_of(reply));
   DRUMLIN_CHECK(reply.bucket.has_value());
-  return begun_change(finish_create(*reply.bucket, call.deadline));
+  DRUMLIN_TRY(begun_change(finish_create(*reply.bucket, call.deadline)));
+  return only_new && reply.detail == shard::Detail::kConflict ? Status(Code::kAlreadyExists)
+                                                              : Status();
 }
 
 Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
@@ -350,6 +353,8 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
       const Reply active,
       take_step(kCatalogue, command_of(shard::ActivateBucket{bucket.name, bucket.incarnation}),
                 deadline));
+  // Only an active bucket can be deleted, so another driver has completed this creation.
+  if (active.code == Code::kAborted) return {};
   DRUMLIN_TRY(status_of(active));
   if (active.bucket) remember(*active.bucket);
   return {};
@@ -415,6 +420,9 @@ Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadl
       continue;
     }
     if (now.setting(request.item) == request.value) return now;
+    if (request.checked_against &&
+        *request.checked_against != std::pair(now.incarnation, now.epoch))
+      return concurrent_change(request.bucket);
     DRUMLIN_ASSIGN(
         const Reply begun,
         catalogue(command_of(shard::Configure{now.name, now.incarnation, now.epoch, request.item,

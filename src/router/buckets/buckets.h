@@ -43,7 +43,8 @@ class Buckets {
       : runtime_(runtime), observer_(observer), shards_(shards), settings_(settings) {}
 
   // As the requests of store/objects.h. All yield.
-  Status create(std::string_view name, const store::Call& call, uint32_t partitions = 0);
+  Status create(std::string_view name, const store::Call& call, uint32_t partitions = 0,
+                bool only_new = false);
   Status remove(std::string_view name, const store::Call& call);
   Result<shard::BucketRecord> get(std::string_view name, Instant deadline);
   Result<shard::BucketRecord> configure(const store::Configure& request, const store::Call& call);

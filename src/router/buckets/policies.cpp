@@ -68,10 +68,11 @@ Status Policies::may_extend(const shard::BucketRecord& bucket, const store::Call
 }
 
 Status Policies::own(const shard::BucketRecord& bucket, const store::Call& call,
-                     shard::ObjectAttributes& attributes) {
+                     std::string_view acl, shard::ObjectAttributes& attributes) {
   const auth::Principal& who = call.access.who;
   const bool by_other = who.kind == auth::Principal::Kind::kUser && who.user != bucket.owner;
   attributes.owner.reset();
+  attributes.acl = acl;
   if (!by_other && attributes.acl.empty()) return {};
   const auth::BucketRules* const rules = rules_of(bucket);
   const auth::Ownership ownership = rules == nullptr ? auth::Ownership::kUnset : rules->ownership;

@@ -26,8 +26,10 @@ class Policies {
   // public ACLs; kFailedPrecondition: ACLs are disabled.
   Status takes(const shard::BucketRecord& bucket, std::string_view acl);
 
-  // Sets the owner of a new object in `attributes`, and checks its ACL as takes() does.
-  Status own(const shard::BucketRecord& bucket, const store::Call& call,
+  // Sets the owner and the ACL of a new object in `attributes`. `acl`: what the client has asked
+  // for, which is checked as takes() does. An attempt with an outdated record may have changed
+  // that of `attributes`.
+  Status own(const shard::BucketRecord& bucket, const store::Call& call, std::string_view acl,
              shard::ObjectAttributes& attributes);
 
   // Whether the caller's bytes may be appended to an object with this owner and ACL.

@@ -205,9 +205,10 @@ Result<Written> LargeRequests::on(store::PutLarge& request, const Call& call) {
     });
   }
   DRUMLIN_ASSIGN(const auto draft, open_draft(request.draft));
+  const std::string acl = request.attributes.acl;
   const auto put = [&](const shard::BucketRecord& record) -> Result<Written> {
     DRUMLIN_TRY(check_same_bucket(*draft, record));
-    DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
+    DRUMLIN_TRY(access_.policies().own(record, call, acl, request.attributes));
     auto large = write_of<shard::PutLarge>(record, request.key, request.attributes, request.terms);
     large.large = draft->body;
     large.attributes.seal = draft->seal;
@@ -233,9 +234,10 @@ Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
   if (request.draft) {
     DRUMLIN_ASSIGN(draft, open_draft(*request.draft));
   }
+  const std::string acl = request.attributes.acl;
   const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
     if (request.draft) DRUMLIN_TRY(check_same_bucket(*draft, record));
-    if (!request.onto) DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
+    if (!request.onto) DRUMLIN_TRY(access_.policies().own(record, call, acl, request.attributes));
     if (request.onto && request.draft) {
       const Status may = access_.policies().may_extend(record, call, request.attributes);
       if (!may.ok()) DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));
@@ -266,8 +268,9 @@ Result<Written> LargeRequests::on(store::Append& request, const Call& call) {
 }
 
 Result<Written> LargeRequests::on(store::ReplaceMetadata& request, const Call& call) {
+  const std::string acl = request.attributes.acl;
   const auto describe = [&](const shard::BucketRecord& record) -> Result<Written> {
-    DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
+    DRUMLIN_TRY(access_.policies().own(record, call, acl, request.attributes));
     if (!encryptor_.matches_default(record, request.seal)) return Written{Written::Outcome::kKept};
     auto put =
         write_of<shard::ReplaceMetadata>(record, request.key, request.attributes, request.terms);
@@ -280,8 +283,9 @@ Result<Written> LargeRequests::on(store::ReplaceMetadata& request, const Call& c
 }
 
 Result<store::BegunUpload> LargeRequests::on(store::BeginUpload& request, const Call& call) {
+  const std::string acl = request.attributes.acl;
   const auto begin = [&](const shard::BucketRecord& record) -> Result<store::BegunUpload> {
-    DRUMLIN_TRY(access_.policies().own(record, call, request.attributes));
+    DRUMLIN_TRY(access_.policies().own(record, call, acl, request.attributes));
     DRUMLIN_ASSIGN(const auto sealing, encryptor_.begin(record, request.encryption, call.deadline));
     request.attributes.seal = sealing.seal;
     shard::Command command =

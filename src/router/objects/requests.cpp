@@ -38,11 +38,12 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
   }
   put->key = std::move(request.key);
   put->attributes = std::move(request.attributes);
+  const std::string given_acl = put->attributes.acl;
   const std::string given_seal = put->attributes.seal;
   const auto means = request.terms.means;
   const auto write = [&](const shard::BucketRecord& record) -> Result<Written> {
     std::string& seal = put->attributes.seal;
-    DRUMLIN_TRY(access_.policies().own(record, call, put->attributes));
+    DRUMLIN_TRY(access_.policies().own(record, call, given_acl, put->attributes));
     // An earlier attempt may have followed an outdated default of the bucket.
     seal = given_seal;
     command.body = request.body;

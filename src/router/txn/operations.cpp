@@ -89,7 +89,7 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     if (std::max(part.bytes, out.indexed_bytes) > store::kMaxWrittenBytes)
       return store::writes_too_much();
     if (asked.adds_object()) {
-      DRUMLIN_TRY(access_.policies().own(record->second, own, attributes));
+      DRUMLIN_TRY(access_.policies().own(record->second, own, asked.attributes.acl, attributes));
     }
     if (asked.kind != store::Operation::Kind::kCheck) {
       DRUMLIN_ASSIGN(const bool covered, access_.quotas().cover(record->second, call.deadline));

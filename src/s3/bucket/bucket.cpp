@@ -110,9 +110,9 @@ Status after_creation(const Status& failure) {
 Outcome<Response> create_with(const Context& context, const Request& request,
                               const shard::Pairs& settings, bool is_retry = false) {
   const std::string& name = request.target.bucket;
-  const Status status = context.ask(store::CreateBucket{name}).status();
+  const bool only_new = request.head.headers.has("If-None-Match");
+  const Status status = context.ask(store::CreateBucket{name, 0, only_new}).status();
   if (status.is(Code::kAlreadyExists)) {
-    const bool only_new = request.head.headers.has("If-None-Match");
     if (context.settings.region != kClassicRegion || only_new)
       return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
     Outcome<Response> again = create_again(context, request, settings);

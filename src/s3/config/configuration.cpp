@@ -10,6 +10,36 @@
 
 namespace drumlin::s3 {
 
+namespace {
+
+// Each concurrent change of the bucket can cost one.
+constexpr int kMaxAttempts = 64;
+
+// Some settings exclude each other, such as an ACL and BucketOwnerEnforced. So a document that is
+// checked against the bucket is checked again if the bucket changes meanwhile.
+Outcome<Result<shard::BucketRecord>> configure(const Context& context, const Request& request,
+                                               const BucketSetting& setting,
+                                               std::string_view document) {
+  store::Configure change{request.target.bucket, std::string(setting.name), {}};
+  if (setting.read != nullptr) {
+    DRUMLIN_S3_ASSIGN(change.value, setting.read(document));
+    return context.ask(std::move(change));
+  }
+  const Instant deadline = context.deadline();
+  for (int attempt = 1;; ++attempt) {
+    const auto bucket = context.ask(store::GetBucket{change.bucket});
+    DRUMLIN_S3_ASSIGN(change.value, setting.read_for(context, request, document));
+    if (!bucket.ok()) return bucket;
+    change.checked_against = {bucket->incarnation, bucket->epoch};
+    auto done = context.ask(change);
+    if (!done.is(Code::kAborted) || attempt == kMaxAttempts ||
+        context.runtime.clock().now() >= deadline)
+      return done;
+  }
+}
+
+}  // namespace
+
 Outcome<Response> get_configuration(Context& context, const Request& request) {
   const auto bucket = context.ask(store::GetBucket{request.target.bucket});
   if (!bucket.ok()) return bucket_error(bucket.status(), request.target.bucket);
@@ -59,11 +89,7 @@ Outcome<Response> put_configuration(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, setting.max_bytes, has_body));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
-  DRUMLIN_S3_ASSIGN(std::string kept, setting.read != nullptr
-                                          ? setting.read(body.bytes)
-                                          : setting.read_for(context, request, body.bytes));
-  const auto done = context.ask(
-      store::Configure{request.target.bucket, std::string(setting.name), std::move(kept)});
+  DRUMLIN_S3_ASSIGN(const auto done, configure(context, request, setting, body.bytes));
   if (done.is(Code::kFailedPrecondition) && setting.name == shard::kReplicationItem) {
     return Error(ErrorCode::kInvalidRequest,
                  "Versioning must be 'Enabled' on the bucket to apply a replication configuration");

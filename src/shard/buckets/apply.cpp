@@ -79,8 +79,11 @@ Result<Reply> apply(Context& c, const CreateBucket& create) {
   }
   if (found) {
     switch (found->state) {
-      case BucketState::kCreating:  // another driver began: join it
-        return with(Code::kOk, found);
+      case BucketState::kCreating: {  // another driver began: join it
+        Reply joined = with(Code::kOk, found);
+        if (c.state.level >= kJoinedCreations) joined.detail = Detail::kConflict;
+        return joined;
+      }
       case BucketState::kActive:
         return with(Code::kAlreadyExists, found);
       default:

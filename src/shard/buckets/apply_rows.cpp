@@ -4,6 +4,7 @@
 #include "shard/codec.h"
 #include "shard/consumers/apply.h"
 #include "shard/indexes/apply.h"
+#include "shard/objects/apply.h"
 
 namespace drumlin::shard {
 namespace {
