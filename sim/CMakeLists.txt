@@ -30,6 +30,10 @@ drumlin_room(
   NAME sim/rigs/shards FOLDERS rigs/shards
   DEPS base runtime observe auth backup feed kv/api kv/memory lifecycle placement replica router rpc shard store sim/rigs
   LIBS fmt::fmt)
+drumlin_room(
+  NAME sim/rigs/requests COLD FOLDERS rigs/requests
+  DEPS base runtime observe api auth http s3 sim/rigs sim/rigs/shards
+  LIBS fmt::fmt)
 drumlin_room(NAME sim/rigs/wal FOLDERS rigs/wal DEPS base runtime observe wal sim/runtime sim/rigs)
 drumlin_room(
   NAME sim/rigs/bodies FOLDERS rigs/bodies
@@ -41,7 +45,7 @@ drumlin_room(
   NAME sim/run COLD FOLDERS check cluster faults oracle run sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
        http auth membership node node/config rpc tls transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
-       sim/rigs/shards sim/rigs/txn sim/rigs/wal
+       sim/rigs/requests sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)
 drumlin_version_text(drumlin_sim_version sim/run)
 target_link_libraries(drumlin_sim_run PUBLIC drumlin_sim_version_text)
@@ -54,7 +58,7 @@ foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js dia
 endforeach()
 # The comment that begins a header and describes the commands of a rig.
 foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/bodies/commands.h permits=rigs/semaphore/rig.h
-        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h)
+        transactions=rigs/txn/rig.h routers=rigs/shards/rig.h requests=rigs/requests/rig.h)
   string(REPLACE "=" ";" file "${file}")
   list(GET file 0 rig)
   list(GET file 1 file)

@@ -48,7 +48,7 @@ RARE = {
     "raft.pending_append_cut", "replica.append_dropped",
     "replica.snapshot_adopted", "replica.state_adopted", "replica.audit_undecided",
     "replica.proposal_superseded", "replica.proposal_under_snapshot",
-    "replica.query_too_late", "replica.uncommitted_full",
+    "replica.log_queue_full", "replica.query_too_late", "replica.uncommitted_full",
     "buggify.disk.not_cached", "buggify.replica.hasty_snapshot", "chunks.gone_while_stored", "raft.stood_in",
     "replica.snapshot_awaits_chunks", "replica.value_mended",
     "chunks.removed_later", "state.elected_over_a_longer_older_log", "state.elected_over_ten_more_older_entries",

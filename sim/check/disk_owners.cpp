@@ -11,40 +11,24 @@
 #include "node/parts.h"
 #include "router/site_gate.h"
 #include "shard/invariants/row_owners.h"
+#include "sim/check/forwarding_kv.h"
 
 namespace drumlin::sim {
 namespace {
 
-class RemovalRecorder final : public kv::Kv {
+class RemovalRecorder final : public ForwardingKv {
  public:
   RemovalRecorder(std::unique_ptr<kv::Kv> store, std::set<std::string>& removed)
-      : store_(std::move(store)), removed_(removed) {}
+      : ForwardingKv(std::move(store)), removed_(removed) {}
 
-  Result<std::optional<std::string>> get(std::string_view key) const override {
-    return store_->get(key);
-  }
-  std::unique_ptr<kv::Cursor> cursor(std::string_view lower,
-                                     std::string_view upper) const override {
-    return store_->cursor(lower, upper);
-  }
-  std::unique_ptr<kv::View> snapshot(kv::Access access) const override {
-    return store_->snapshot(access);
-  }
   Status write(const kv::Batch& batch, kv::Access access) override {
     for (const auto& [key, value] : batch.changes()) {
       if (!value && bodies::PieceKey::is_piece(key)) removed_.insert(key);
     }
-    return store_->write(batch, access);
+    return ForwardingKv::write(batch, access);
   }
-  Status write_logged(const kv::Batch& batch) override { return store_->write_logged(batch); }
-  Status sync_log() override { return store_->sync_log(); }
-  Status flush() override { return store_->flush(); }
-  bool durable() const override { return store_->durable(); }
-  std::string_view engine() const override { return store_->engine(); }
-  kv::Upkeep& upkeep() override { return store_->upkeep(); }
 
  private:
-  std::unique_ptr<kv::Kv> store_;
   std::set<std::string>& removed_;
 };
 

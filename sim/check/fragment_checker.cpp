@@ -52,7 +52,8 @@ FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluste
       cluster_(cluster),
       verdict_(cluster.verdict()),
       loses_state_(may_lose_state(plan)),
-      uses_only_files_(plan.has_copies_in_files() && plan.old_nodes == 0) {
+      uses_only_files_(plan.has_copies_in_files() && plan.old_nodes == 0),
+      judges_new_bodies_(uses_only_files_ && plan.sync == LogSync::kAlways && !loses_state_) {
   if (!plan.uses_capacity()) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) {
@@ -131,12 +132,13 @@ void FragmentChecker::check_restart(const ReplicaEvent& event) {
   verdict_.evaluated("deletion");
   if (event.index > relied_on->second || former_members_.contains(replica)) return;
   verdict_.safety("deletion", fmt::format("node {}, shard {}: applies entry {} again, after it has "
-                                          "removed copies on the word of entry {}",
+                                          "removed data on the word of entry {}",
                                           event.node.value(), event.group.value(),
                                           event.index.value(), relied_on->second.value()));
 }
 
 void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
+  if (judges_new_bodies_) check_new_bodies(entry.group);
   const shard::Payload& payload = entry.command.payload;
   const auto* const finish = get_if<shard::FinishCoding>(&payload);
   const auto* const next = get_if<shard::SwitchSlot>(&payload);
@@ -155,6 +157,33 @@ void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
     check_spread(*bodies, body);
   }
   stripes_[bodies->shard] = bodies->stripes;
+}
+
+void FragmentChecker::check_new_bodies(GroupId group) {
+  const auto shard = static_cast<uint32_t>(group.value());
+  const auto bodies = ShardBodies::of(cluster_, shard);
+  if (!bodies) return;
+  for (const auto& [number, body] : bodies->live) {
+    if (!committed_bodies_.emplace(group, number).second || body.coded()) continue;
+    verdict_.evaluated("copies");
+    const drives::FileId id{shard, number};
+    const drives::Content content = bodies->content_of(id).value();
+    size_t holders = 0;
+    for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+      // The rows of a node that is down cannot be searched.
+      const bool may_have = read_intact(cluster_.machine(node), id, content) ||
+                            cluster_.may_have_lost(node, id.path()) || !cluster_.running(node) ||
+                            !cluster_.takes_part(node) || has_rows_of(cluster_, node, id);
+      holders += may_have ? 1 : 0;
+    }
+    const raft::Membership members = cluster_.raft().members(group);
+    const size_t voters = members.outgoing.empty()
+                              ? members.voters.size()
+                              : std::min(members.voters.size(), members.outgoing.size());
+    if (holders >= raft::majority_of(voters)) continue;
+    verdict_.safety("copies", fmt::format("{} is committed with {} durable copies, for {} voters",
+                                          id.path(), holders, voters));
+  }
 }
 
 void FragmentChecker::check_slots(const ShardBodies& bodies) {

@@ -4,6 +4,7 @@
 //   fragments  a body is switched to its fragments, or a slot to its successor, although one of
 //              their files is not intact and durable; fragments that are not their body's code;
 //              a node applies such a switch before its log is synced, under any storage.sync
+//   copies     a large body is committed, although fewer than a majority of nodes have it on disk
 //   slots      a node holds more slots of a set than it has parity
 //   spread     a node puts fragments of a body on one drive, although it has enough
 //   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
@@ -40,6 +41,7 @@ class FragmentChecker {
 
  private:
   void applied(const AppliedCommands::Entry& entry);
+  void check_new_bodies(GroupId group);
   void check_slots(const ShardBodies& bodies);
   void check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next);
   void check_coded(const ShardBodies& bodies, const shard::LargeBody& body);
@@ -59,6 +61,8 @@ class FragmentChecker {
   const bool uses_only_files_;                  // else copies may be rows, which are not searched
   std::map<uint32_t, shard::Stripes> stripes_;  // by shard, after its last command of coding
   std::set<std::pair<GroupId, LogIndex>> switches_;  // whose first replica is being checked
+  const bool judges_new_bodies_;
+  std::set<std::pair<GroupId, uint64_t>> committed_bodies_;
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;
   std::map<std::pair<GroupId, NodeId>, LogIndex> relied_on_;

@@ -164,6 +164,17 @@ class NodeWatch : public replica::ReplicaObserver {
     if (detached_) return;
     checker_.claims_damage(node_, "a damaged value");
   }
+  void read_confirmed(GroupId group, LogIndex index, Term term, Duration waited,
+                      NodeId asker) override {
+    if (detached_) return;
+    replica_events_.publish({.what = What::kConfirmed,
+                             .node = node_,
+                             .group = group,
+                             .term = term,
+                             .index = index,
+                             .peer = asker,
+                             .waited = waited});
+  }
   void read_served(GroupId group, LogIndex read_index, LogIndex applied) override {
     if (detached_) return;
     checker_.read_served(node_, group, read_index, applied);

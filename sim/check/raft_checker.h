@@ -76,6 +76,10 @@ class RaftChecker {
   // Whether suspect replicas leave a group without a sound majority, so that an election needs all
   // voters, and one of them cannot vote.
   bool needs_damaged_voter(const std::function<bool(NodeId)>& can_vote) const;
+  // Those that were on the replica's disk before its damage, until it calls itself whole.
+  const std::map<LogIndex, Term>& lost_entries(NodeId node, GroupId group) const {
+    return groups_.at(group).replicas.at(node).lost;
+  }
   // Whether the replica knows that it has lost entries, or may have.
   bool doubts(NodeId node, GroupId group) const;
   // Whether most voters of a group have certainly lost entries. Without a leader only an operator

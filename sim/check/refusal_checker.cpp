@@ -37,6 +37,7 @@ void RefusalChecker::on_response(uint32_t client, const S3Answer& answer) {
   verdict_.evaluated("refusal");
   // 501 is for features that an old node lacks (docs/COMPATIBILITY.md), which "answer" checks.
   if (answer.status < 500 || answer.status == 501) return;
+  if (answer.status == 503 && cluster_->was_overloaded(question.at)) return;
   verdict_.liveness(
       "refusal",
       fmt::format(

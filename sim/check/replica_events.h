@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/strong_id.h"
+#include "base/time.h"
 #include "raft/log.h"
 #include "raft/types.h"
 
@@ -32,7 +33,8 @@ struct ReplicaEvent {
     kInstalled,  // a snapshot of the state after `index`
     kServed,     // a read, from the state after `index`
     kAudited,    // the state after `index` has this `hash`
-    kReliedOn,   // files are removed on the word of the state after `index`
+    kConfirmed,  // a read at `index`, which has `waited`; `peer` has confirmed the leader, if any
+    kReliedOn,   // files or entries are removed on the word of the state after `index`
   };
   What what = What::kStarted;
   NodeId node;
@@ -46,6 +48,7 @@ struct ReplicaEvent {
   const raft::Log* log = nullptr;             // of kStarted
   uint64_t hash = 0;
   std::string_view reply = {};  // of kApplied
+  Duration waited{};
 };
 
 // A node's use of the chunks of a large body.

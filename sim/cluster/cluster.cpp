@@ -130,6 +130,9 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
   }};
   // A node that keeps its reserve feels a full disk without ever getting ENOSPC.
   if (probe == "disk.short" || probe == "disk.full") world_.counters().effective("full_disk");
+  if (probe == "replica.log_queue_full" && this->node(node) != nullptr &&
+      this->node(node)->parts().data->wal->queued_bytes() >= config(node).limits.wal_queue_bytes)
+    overloaded_at_ = world_.now();
   // The code says that this branch cannot be reached.
   if (probe.starts_with("never."))
     verdict_.safety("never", fmt::format("node {}: {}", node, probe));
@@ -189,11 +192,13 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   hooks.log = log_;
   hooks.trace = &slot.machine.trace_sink();
   if (observed_) hooks.replicas = &slot.watch;
+  hooks.router = router_watch_;
   hooks.open_rocksdb = [this, &runtime, &slot](const kv::RocksOptions& options) {
     auto store = open_rocksdb(runtime, options);
-    if (store.ok() && store_wrapper_) *store = store_wrapper_(slot.machine, std::move(*store));
-    if (store.ok() && slot.config.kv_engine == "file")
-      *store = slot.owners.watch(std::move(*store));
+    if (!store.ok()) return store;
+    for (const StoreWrapper& wrap : store_wrappers_)
+      *store = wrap(static_cast<uint32_t>(slot.id.value()), std::move(*store));
+    if (slot.config.kv_engine == "file") *store = slot.owners.watch(std::move(*store));
     return store;
   };
   add_daemon_hooks(runtime, slot.config, hooks);

@@ -71,9 +71,12 @@ class Cluster {
   void hold_down(uint32_t node, bool held) { slots_.at(node - 1)->held_down = held; }
   // Called with the number of a node that is about to start.
   void on_boot(std::function<void(uint32_t)> callback) { on_boot_.push_back(std::move(callback)); }
-  // From their next start on, nodes use what this function makes of their RocksDB.
-  using StoreWrapper = std::function<std::unique_ptr<kv::Kv>(Machine&, std::unique_ptr<kv::Kv>)>;
-  void wrap_stores(StoreWrapper wrapper) { store_wrapper_ = std::move(wrapper); }
+  // From their next start on, nodes use what these functions make of their RocksDB.
+  using StoreWrapper =
+      std::function<std::unique_ptr<kv::Kv>(uint32_t node, std::unique_ptr<kv::Kv>)>;
+  void wrap_stores(StoreWrapper wrapper) { store_wrappers_.push_back(std::move(wrapper)); }
+  // From their next start on, the routers of all nodes report to `watch`.
+  void watch_routers(router::RouterObserver& watch) { router_watch_ = &watch; }
   // As SIGTERM: the process ends by itself after syncing its data. No effect if the node does not
   // run.
   void stop(uint32_t node);
@@ -180,6 +183,9 @@ class Cluster {
   };
   void set_calm_source(std::function<Calm()> source) { calm_ = std::move(source); }
   Instant calm_since() const { return calm_().since; }
+  // Whether a node has refused a write since then, while its log's queue was at its limit. A burst
+  // of writes can fill the small queue of a plan without any fault.
+  bool was_overloaded(Instant since) const { return overloaded_at_ && *overloaded_at_ >= since; }
   bool is_calm_and_complete(Instant from) const {
     const Calm calm = calm_();
     return from >= calm.since && calm.away == 0;
@@ -311,7 +317,8 @@ class Cluster {
   uint32_t weak_ = kAll;
   std::vector<std::function<void(uint32_t, Exit)>> on_exit_;
   std::vector<std::function<void(uint32_t)>> on_boot_;
-  StoreWrapper store_wrapper_;
+  std::vector<StoreWrapper> store_wrappers_;
+  router::RouterObserver* router_watch_ = nullptr;
   std::function<Calm()> calm_ = [] { return Calm(); };
   std::function<void(uint32_t)> on_acknowledged_ = [](uint32_t) {};
   std::vector<std::function<std::string(Nodes)>> conditions_;
@@ -328,6 +335,7 @@ class Cluster {
   QuiescenceChecker quiescence_;
   std::vector<LogIndex> entries_due_;  // by shard; empty: all that are committed
   Nodes at_the_end_ = 0;               // nodes that run at the end, and must make progress
+  std::optional<Instant> overloaded_at_;
   bool observed_ = true;
   bool keeps_role_ = true;
   // Shard, applied index and hash of the states in which check_rows() has found nothing.

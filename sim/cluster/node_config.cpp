@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "bodies/log/compress.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/node_hooks.h"
 #include "sim/plan/draw_drill.h"

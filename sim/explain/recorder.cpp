@@ -170,6 +170,7 @@ void Recorder::happened(const ReplicaEvent& event) {
       return step(event, Step::kServed);
     case What::kAudited:
       return step(event, Step::kAudited, text(fmt::format("{:016x}", event.hash)));
+    case What::kConfirmed:
     case What::kReliedOn:
       return;
   }

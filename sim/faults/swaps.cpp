@@ -1,5 +1,7 @@
 #include "sim/faults/swaps.h"
 
+#include <fmt/format.h>
+
 namespace drumlin::sim {
 namespace {
 
@@ -13,6 +15,16 @@ std::string_view name_of(FaultKind kind) {
 }
 
 }  // namespace
+
+DiskSwaps::DiskSwaps(World& world, Cluster& cluster) : world_(world), cluster_(cluster) {
+  cluster.replica_events().listen([this](const ReplicaEvent& event) {
+    if (ended_ || event.what != ReplicaEvent::What::kReceived || event.node != NodeId(rolled_back_))
+      return;
+    cluster_.verdict().safety(
+        "admission", fmt::format("node {} has accepted the old copy of the disk of node {}",
+                                 event.peer.value(), rolled_back_));
+  });
+}
 
 bool DiskSwaps::strike(const Fault& fault) {
   const bool valid = fault.a >= 1 && fault.a <= cluster_.nodes();
@@ -67,8 +79,10 @@ void DiskSwaps::plug_in(uint32_t node, FaultKind kind) {
   Machine& machine = cluster_.machine(node);
   if (!machine.running() && may_swap(node, kind)) {
     struck_ = node;
+    rolled_back_ = kind == FaultKind::kRollback ? node : 0;
     if (kind == FaultKind::kRollback) {
       machine.disk().replace(images_.at(node).disk);
+      cluster_.verdict().evaluated("admission");
     } else {
       cluster_.insert_new_disk(node);
     }

@@ -4,7 +4,9 @@
 // At most one node of a run is affected: if two disks have forgotten data, there may be no other
 // copy. An old copy is used only if every other node has durably recorded a later position of the
 // disk, because only then must it be detected (membership/peer_disks.h): positions arrive
-// after some seconds, and not at dead or isolated nodes.
+// after some seconds, and not at dead or isolated nodes. Violation:
+//
+//   admission  a node on such a copy gets a message of a shard, so another node has accepted it
 #pragma once
 
 #include <map>
@@ -17,7 +19,7 @@ namespace drumlin::sim {
 
 class DiskSwaps {
  public:
-  DiskSwaps(World& world, Cluster& cluster) : world_(world), cluster_(cluster) {}
+  DiskSwaps(World& world, Cluster& cluster);
 
   // False if the fault is of another kind.
   bool strike(const Fault& fault);
@@ -39,8 +41,9 @@ class DiskSwaps {
   World& world_;
   Cluster& cluster_;
   std::map<uint32_t, Image> images_;
-  bool ordered_ = false;  // the others have agreed to the new disk
-  uint32_t struck_ = 0;   // the node with another disk; 0: none
+  bool ordered_ = false;      // the others have agreed to the new disk
+  uint32_t struck_ = 0;       // the node with another disk; 0: none
+  uint32_t rolled_back_ = 0;  // the same, if that is an old copy
   bool ended_ = false;
 };
 

@@ -11,7 +11,9 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr uint32_t kHistoryPercent = 5;
+constexpr uint32_t kHistoryPercent = 8;
+// Of these. Before named disks, recovery depends on far more cases.
+constexpr uint32_t kOlderHistoryPercent = 40;
 constexpr uint32_t kLastHistoryNode = 12;
 
 // A history is a few incidents. In each, disks are lost and the operator reacts. The rest aims at
@@ -187,9 +189,17 @@ class HistoryDrawer {
       if (rng_.chance(1, 6)) change_members();
     }
     maybe_disturb();
+    bool is_cut_off = false;
     if (!unseen && rng_.chance(1, 6)) {
       add("cut", {victim});  // it only seems to be lost
     } else {
+      // Its last start is one that no other node has seen.
+      if (rng_.chance(1, 4)) {
+        add("cut", {victim});
+        restart({victim});
+        let_work();
+        is_cut_off = true;
+      }
       // Unless its connections are closed, the others need half a minute to call it silent.
       if (favours(Focus::kLag, 2, 3)) add("kill", {victim});
       add("lose", {victim});
@@ -197,6 +207,7 @@ class HistoryDrawer {
     lost.push_back(victim);
     if (members_.size() > 1) std::erase(members_, victim);
     if (unseen) end_absence(absent);
+    if (is_cut_off && !unseen) add("heal");
     favours(Focus::kLag, 1, 2) ? pause() : let_work();
   }
 
@@ -277,6 +288,8 @@ bool choose_history(Rng rng, Scenario& scenario) {
   scenario.shards_max = std::clamp(4U, scenario.shards_min, scenario.shards_max);
   scenario.sync = LogSync::kAlways;
   scenario.oracle = 0;
+  if (is_drawn && scenario.older_levels == usual.older_levels)
+    scenario.older_levels = kOlderHistoryPercent;
   scenario.buckets_per_user = 100;  // the clients of the history need one more
   if (scenario.ops == usual.ops) scenario.ops = 32;
   if (scenario.duration_ms == usual.duration_ms) scenario.duration_ms = 3000;

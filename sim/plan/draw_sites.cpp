@@ -89,7 +89,7 @@ SiteChoice choose_sites(Rng rng, bool is_default_mix, Scenario& scenario) {
   out.standby = chooses(scenario.standbys, kStandbysPercent);
   out.remotes = chooses(scenario.remotes, kRemotesPercent);
   if (!out.any()) return out;
-  if (out.remotes && scenario.standbys == Scenario::kDrawn && rng.chance(1, 4)) out.standby = true;
+  if (out.remotes && scenario.standbys == Scenario::kDrawn && rng.chance(2, 5)) out.standby = true;
   out.only_site_clients = scenario.ops == 0 || rng.chance(1, 2);
   // docs/SIMULATOR-REFERENCE.md, "What plans exclude", has the reasons.
   leave_out(scenario, {"survivor", "damage_all", "lost_disks", "old_disk", "readdress", "displace",

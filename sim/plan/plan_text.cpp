@@ -325,8 +325,8 @@ constexpr std::array<PlanNumber, 84> kPlanNumbers = {
 
 // Parts of a node that play schedules alone, and "sites", which old_schedules.h converts.
 bool is_rig(std::string_view word) {
-  constexpr std::array<std::string_view, 7> kRigs = {"raft",         "permits", "log",  "bodies",
-                                                     "transactions", "routers", "sites"};
+  constexpr std::array<std::string_view, 8> kRigs = {
+      "raft", "permits", "log", "bodies", "transactions", "routers", "requests", "sites"};
   return std::find(kRigs.begin(), kRigs.end(), word) != kRigs.end();
 }
 

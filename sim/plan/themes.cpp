@@ -60,9 +60,13 @@ class ThemeFaults {
     });
     plan_.core = ((1u << plan_.nodes) - 1) & ~(1u << (victim - 1));
     plan_.comeback = plan_.early = 0;
-    add(100, FaultKind::kImage, victim);
     uint32_t at = between(5000, 8000);
-    if (rng_.chance(1, 2)) restart(at - 3000, victim, 200);
+    // Without elections and restarts since the copy, only the length of the log gives it away.
+    const bool is_quiet = rng_.chance(1, 2);
+    if (is_quiet)
+      std::erase_if(plan_.faults, [at](const Fault& fault) { return fault.at_ms < at + 600; });
+    add(is_quiet ? 1000 : 100, FaultKind::kImage, victim);
+    if (!is_quiet && rng_.chance(3, 4)) restart(at - 3000, victim, 200);
     add(at, FaultKind::kRollback, victim, 500);
     isolate(at + 400, 1u << (victim - 1), 2500);
     for (uint32_t starts = between(0, 4); starts > 0; --starts) {

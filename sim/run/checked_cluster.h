@@ -6,12 +6,16 @@
 #include <optional>
 
 #include "sim/check/body_retention_checker.h"
+#include "sim/check/boot_checker.h"
 #include "sim/check/file_census.h"
+#include "sim/check/flush_checker.h"
 #include "sim/check/fragment_checker.h"
+#include "sim/check/freshness_checker.h"
 #include "sim/check/host_checker.h"
 #include "sim/check/registry_checker.h"
 #include "sim/check/state_probes.h"
 #include "sim/check/two_phase_checker.h"
+#include "sim/check/vote_checker.h"
 #include "sim/faults/faults.h"
 #include "sim/oracle/supervision.h"
 
@@ -65,6 +69,10 @@ class CheckedCluster {
   TwoPhaseChecker two_phase_{commands_, verdict_};
   RegistryChecker registry_{world_, plan_, cluster_, commands_};
   FragmentChecker fragments_{world_, plan_, cluster_, commands_};
+  VoteChecker votes_{world_, cluster_};
+  BootChecker boots_{cluster_};
+  FlushChecker flushes_{cluster_};
+  FreshnessChecker freshness_{world_, plan_, cluster_};
   FileCensus files_{world_, plan_, cluster_};
   std::optional<HostChecker> hosts_;
   std::optional<Supervision> supervision_;

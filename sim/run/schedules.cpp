@@ -6,8 +6,10 @@
 #include <array>
 #include <stdexcept>
 
+#include "base/text/text.h"
 #include "sim/rigs/bodies/rig.h"
 #include "sim/rigs/raft/schedule.h"
+#include "sim/rigs/requests/rig.h"
 #include "sim/rigs/semaphore/rig.h"
 #include "sim/rigs/shards/rig.h"
 #include "sim/rigs/txn/rig.h"
@@ -21,13 +23,14 @@ struct Use {
   std::string_view subject;  // in failure classes and counts
   uint32_t every;            // one schedule per this many of Raft, as this rig is slower
 };
-const std::array<Use, 6> kUses = {{
+const std::array<Use, 7> kUses = {{
     {&raft::sim::kRig, "consensus", 1},
     {&kPermitsRig, "permits", 10},
     {&kLogRig, "log", 4},
     {&kBodiesRig, "bodies", 4},
     {&kTransactionsRig, "transactions", 1},
     {&kRoutersRig, "routers", 2},
+    {&kRequestsRig, "requests", 4},
 }};
 
 Report report_of(const Plan& plan, std::string_view rig, std::string_view subject,
@@ -78,26 +81,36 @@ std::optional<Failure> play(const Use& use, const Plan& plan, const RunOptions& 
   return raft::sim::play(plan.schedule, totals, {listener, begins});
 }
 
+std::optional<Report> play_drawn(const Plan& plan, const Use& use, uint64_t count,
+                                 const RunOptions& options, Report& totals) {
+  const Rng root = Rng(plan.seed).stream("schedules").stream(use.rig->name);
+  uint64_t& checks = totals.evaluations[std::string(use.subject)];
+  const Player player = player_of(*use.rig);
+  const ScheduleListener listener = options.log ? listener_of(options) : ScheduleListener();
+  for (uint64_t i = 0; i < count; ++i) {
+    const Schedule schedule = use.rig->draw(root.stream(std::to_string(i)));
+    if (options.log ? use.rig->play(schedule, checks, listener) : player(schedule, checks))
+      return report_of(plan, use, shrink(*use.rig, schedule));
+  }
+  return std::nullopt;
+}
+
+// The count of a schedule that is only "draw COUNT".
+std::optional<uint64_t> count_to_draw(const Schedule& schedule) {
+  constexpr std::string_view kDraw = "draw ";
+  if (schedule.size() != 1 || !schedule.front().starts_with(kDraw)) return std::nullopt;
+  return parse_unsigned(std::string_view(schedule.front()).substr(kDraw.size()));
+}
+
 std::optional<Report> play_own(const Plan& plan, const RunOptions& options, Report& totals) {
   const auto use = std::find_if(kUses.begin(), kUses.end(),
                                 [&](const Use& one) { return one.rig->name == plan.rig; });
   DRUMLIN_CHECK(use != kUses.end());
+  if (const auto count = count_to_draw(plan.schedule))
+    return play_drawn(plan, *use, *count, options, totals);
   if (!play(*use, plan, options, totals.evaluations[std::string(use->subject)]))
     return std::nullopt;
   return report_of(plan, *use, plan.schedule);
-}
-
-std::optional<Report> play_drawn(const Plan& plan, Report& totals) {
-  const Rng root = Rng(plan.seed).stream("schedules");
-  for (const Use& use : kUses) {
-    uint64_t& count = totals.evaluations[std::string(use.subject)];
-    const Player player = player_of(*use.rig);
-    for (uint32_t i = 0; i < plan.schedules / use.every; ++i) {
-      const Schedule schedule = use.rig->draw(root.stream(use.rig->name).stream(std::to_string(i)));
-      if (player(schedule, count)) return report_of(plan, use, shrink(*use.rig, schedule));
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -111,7 +124,9 @@ Report play_schedules(const Plan& plan, const RunOptions& options) {
     return no_report(plan.seed, RunOutcome::kInconclusive, "not a schedule", error.what());
   }
   if (failure && options.run_observer != nullptr) options.run_observer->on_violation();
-  if (!failure) failure = play_drawn(plan, totals);
+  for (const Use& use : kUses) {
+    if (!failure) failure = play_drawn(plan, use, plan.schedules / use.every, {}, totals);
+  }
   return failure.value_or(std::move(totals));
 }
 

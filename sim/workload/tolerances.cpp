@@ -46,6 +46,7 @@ void check_served(Cluster& cluster, Instant asked, int status, std::string_view 
   cluster.verdict().evaluated("refusal");
   // 501 is for features that an old node lacks (docs/COMPATIBILITY.md).
   if (status < 500 || (status == 501 && !cluster.serves_all_features())) return;
+  if (status == 503 && cluster.was_overloaded(asked)) return;
   cluster.verdict().liveness("refusal", fmt::format("{} was answered with {} in a calm cluster: {}",
                                                     request, status, body));
 }

@@ -64,7 +64,8 @@ replica::Options replica_options(const Config& config) {
   return out;
 }
 
-router::Settings router_settings(const Config& config, const ConfiguredFiles& files) {
+router::Settings router_settings(const Config& config, const ConfiguredFiles& files,
+                                 const Hooks& hooks) {
   return {.buckets_per_user = config.limits.buckets_per_user,
           .remembered_buckets = config.limits.remembered_buckets,
           .chunk_bytes = config.chunk_bytes,
@@ -76,7 +77,8 @@ router::Settings router_settings(const Config& config, const ConfiguredFiles& fi
           .feed_age = config.changes_kept,
           .key_server = files.key_server.get(),
           .bucket_partitions = config.bucket_partitions,
-          .users = user_settings(config)};
+          .users = user_settings(config),
+          .watch = hooks.router};
 }
 
 observe::Level level_of(const Config& config) {
@@ -194,7 +196,7 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
       std::make_unique<replica::ReplicaSet>(*services, std::move(voters), replica::Outbox::Peers());
   router = std::make_unique<router::Router>(
       runtime, observer, router::Origin{config.id, identity.boot, identity.run}, registry->table(),
-      *replicas, nodes, router_settings(config, configured));
+      *replicas, nodes, router_settings(config, configured, hooks));
   remotes =
       std::make_unique<remote::Remotes>(runtime, observer, router::Origin{config.id, identity.boot},
                                         *router, *replicas, configured.remotes);

@@ -14,6 +14,7 @@
 #include "node/config/config.h"
 #include "observe/observer.h"
 #include "replica/observer.h"
+#include "router/observer.h"
 #include "runtime/process_usage.h"
 #include "runtime/runtime.h"
 
@@ -47,6 +48,7 @@ struct Hooks {
   std::function<Status(const Config&)> identified;
   observe::TraceSink* trace = nullptr;           // simulation only
   replica::ReplicaObserver* replicas = nullptr;  // simulation only
+  router::RouterObserver* router = nullptr;      // simulation only
   // Replaces kv::open_rocksdb, with the same contract: the simulator runs the engine on a simulated
   // disk.
   std::function<Result<std::unique_ptr<kv::Kv>>(const kv::RocksOptions&)> open_rocksdb;

@@ -121,6 +121,7 @@ Result<std::string> Group::propose(Buffer command, Instant deadline) {
 Result<std::string> Group::propose_once(Buffer command, Instant deadline, Blob& sent) {
   if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
   if (services_.wal.overloaded(wal::Wal::Source::kOwn)) {
+    services_.runtime.probe("replica.log_queue_full");
     return Status(Code::kExhausted, "the log's queue is full");
   }
   const size_t most = services_.runtime.buggify("replica.few_uncommitted",
@@ -167,13 +168,20 @@ Result<raft::Proposed> Group::propose_own(shard::Payload command) {
 }
 
 Result<LogIndex> Group::read_barrier(const QueryRequest& request, Instant deadline) {
-  if (const auto index = core_->read_index_with(request.asker, request.term, request.disk))
+  ReplicaObserver* const watch = services_.watch;
+  const Term term = core_->term();
+  if (const auto index = core_->read_index_with(request.asker, request.term, request.disk)) {
+    if (watch != nullptr) watch->read_confirmed(id_, *index, term, Duration(0), request.asker);
     return *index;
+  }
+  const Instant asked = watch != nullptr ? services_.runtime.clock().now() : Instant();
   const uint64_t id = waiters_.next_read();
   DRUMLIN_TRY(core_->read_index(id));
   loop_.wake(id_);
   auto index = waiters_.await_confirmed(id, deadline);
   if (index.is(Code::kTimeout)) core_->forget_read(id);
+  if (index.ok() && watch != nullptr)
+    watch->read_confirmed(id_, *index, term, services_.runtime.clock().now() - asked, NodeId());
   return index;
 }
 
@@ -314,7 +322,9 @@ void Group::compact(LogIndex index, bool pressed) {
     index = std::min(index, sending ? snapshots_.pinned(progress.match) : progress.match);
   }
   index = std::min(index, applied());  // applied() has decreased if the state was discarded since
-  if (index > core_->log().start()) core_->compact(index);
+  if (index <= core_->log().start()) return;
+  if (services_.watch != nullptr) services_.watch->state_relied_on(id_, index);
+  core_->compact(index);
 }
 
 bool Group::has_work() const {

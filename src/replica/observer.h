@@ -69,11 +69,15 @@ class ReplicaObserver {
   virtual void body_read(GroupId group, uint64_t body) = 0;
   // The chunks of a body that is gone are about to be removed, because they have no reader.
   virtual void body_unread(GroupId group, uint64_t body) = 0;
-  // Files are about to be removed on the word of the state after `index`, so a restart must not
-  // begin with an earlier state.
+  // Files or entries of the log are about to be removed on the word of the state after `index`, so
+  // a restart must not begin with an earlier state.
   virtual void state_relied_on(GroupId /*group*/, LogIndex /*index*/) {}
   // A damaged value was found in the node's kv.
   virtual void value_damaged() = 0;
+  // The leader of `term` takes the state after `index` for recent enough for a read that it was
+  // asked `waited` ago. `asker`: the node whose word has confirmed the leader, if it was so.
+  virtual void read_confirmed(GroupId /*group*/, LogIndex /*index*/, Term /*term*/,
+                              Duration /*waited*/, NodeId /*asker*/) {}
   // A linearizable read was served from the state at `applied`.
   virtual void read_served(GroupId group, LogIndex read_index, LogIndex applied) = 0;
 };

@@ -23,7 +23,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       local(replicas),
       levels(local, nodes),
       shards(runtime, observer, origin, table.replicas, local, nodes),
-      cuts(runtime, observer.metrics, nodes, local, shards.shards()),
+      cuts(runtime, observer.metrics, nodes, local, shards.shards(), settings.watch),
       site(runtime, shards, local,
            [this] {
              buckets.forget_all();
@@ -34,7 +34,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       chunks(runtime, observer.metrics, table.replicas, local, nodes),
       bodies(runtime, shards, chunks, remote_requests),
       buckets(runtime, observer, shards, settings),
-      users(runtime, observer, shards, settings.users),
+      users(runtime, observer, shards, settings.users, settings.watch),
       quotas(runtime, observer, shards, buckets, users),
       encryptor(runtime, store, settings.ring, settings.key_server, settings.encrypts, levels),
       expiry(runtime, observer, origin.node, shards, local, buckets, settings.lifecycle_day),

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "encryption/api/key_server.h"
 #include "encryption/api/ring.h"
+#include "router/observer.h"
 #include "store/users.h"
 
 namespace drumlin::router {
@@ -28,6 +29,7 @@ struct Settings {
   encryption::KeyServer* key_server = nullptr;
   uint32_t bucket_partitions = 0;  // of new buckets; 0: by the number of nodes
   store::UserSettings users = {};
+  RouterObserver* watch = nullptr;  // simulation only
 };
 
 }  // namespace drumlin::router

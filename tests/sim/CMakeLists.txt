@@ -59,6 +59,11 @@ drumlin_test(
   DEPS base sim/rigs sim/rigs/shards)
 
 drumlin_test(
+  NAME sim_requests_rig_test
+  SOURCES requests_rig_test.cpp
+  DEPS base sim/rigs sim/rigs/requests)
+
+drumlin_test(
   NAME sim_log_rig_test
   SOURCES log_rig_test.cpp
   DEPS base sim/rigs sim/rigs/wal)

@@ -68,12 +68,12 @@ class StoreFaults::Store final : public kv::Kv {
 
 StoreFaults::StoreFaults(World& world, const Plan& plan, Cluster& cluster) : world_(world) {
   if (!plan.has(FaultKind::kStoreStall) && !plan.has(FaultKind::kStoreError)) return;
-  cluster.wrap_stores([this](Machine& machine, std::unique_ptr<kv::Kv> store) {
+  cluster.wrap_stores([this, &cluster](uint32_t node, std::unique_ptr<kv::Kv> store) {
+    Machine& machine = cluster.machine(node);
     // The process may have died while it opened the store.
     if (!machine.running()) return store;
-    const NodeId node(node_on_machine(machine.host().tag));
     return std::unique_ptr<kv::Kv>(std::make_unique<Store>(
-        dynamic_cast<Process&>(machine.runtime()), troubles_[node], std::move(store)));
+        dynamic_cast<Process&>(machine.runtime()), troubles_[NodeId(node)], std::move(store)));
   });
 }
 

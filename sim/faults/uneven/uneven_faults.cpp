@@ -56,6 +56,7 @@ void UnevenFaults::fill(const Fault& fault) {
   world_.counters().effective("drives_full");
   full_ = fault.a;
   const uint64_t left = world_.stream("drives full").log_uniform(1, 64 << 10);
+  full_drives_ = machine.drives().working();
   fill_drives(machine, cluster_.config(full_).reserve_bytes + left);
   const Instant until = world_.now() + std::chrono::milliseconds(fault.b);
   // A node believes for three seconds that a body which did not fit still would not.
@@ -65,6 +66,9 @@ void UnevenFaults::fill(const Fault& fault) {
 
 void UnevenFaults::make_room() {
   if (full_ != 0) free_drives(cluster_.machine(std::exchange(full_, 0)));
+  // Another fault may have taken some out of their bays meanwhile.
+  for (const DevicePtr& device : std::exchange(full_drives_, {}))
+    device->disk.limit_free(SimDisk::kNoLimit);
 }
 
 }  // namespace drumlin::sim

@@ -32,6 +32,7 @@ class UnevenFaults {
   StoreFaults stores_;
   Recreation recreation_;
   uint32_t full_ = 0;  // the node whose drives are full; 0: none
+  std::vector<DevicePtr> full_drives_;
 };
 
 }  // namespace drumlin::sim

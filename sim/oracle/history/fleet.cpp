@@ -203,13 +203,21 @@ void Fleet::insert(uint32_t node, const DiskPtr& disk) {
   cluster_.raft().set_lost(NodeId(node), disk != place.current);
   cluster_.machine(node).disk().replace(disk->image);
   cluster_.edit_config(node) = disk->config;
-  update_excuse(node);
+  for (const uint32_t each : disk->given_up ? numbers() : NodeNumbers{node})
+    update_excuse(each);
   start(node);
 }
 
+// A new disk has no registry yet, so it takes the refusal of an old machine for that of a member.
 void Fleet::update_excuse(uint32_t node) {
-  if (const DiskPtr disk = inserted(node))
-    cluster_.expect_refusal(node, disk->given_up || disk->leaving || !disk->expected);
+  const DiskPtr disk = inserted(node);
+  if (!disk) return;
+  const auto is_old_machine = [](const auto& each) {
+    return each.second.inserted && each.second.inserted->given_up;
+  };
+  const bool may_be_misled = !disk->took_part && std::ranges::any_of(places_, is_old_machine);
+  cluster_.expect_refusal(node,
+                          disk->given_up || disk->leaving || !disk->expected || may_be_misled);
 }
 
 void Fleet::join(uint32_t node) {

@@ -11,10 +11,12 @@ namespace {
 constexpr Duration kStepTime = 1ms;
 constexpr Duration kExpiryTick = 200ms;
 constexpr Duration kOwnProposalTimeout = 5s;
+constexpr uint64_t kBootAfterImage = 1'000'000;
 
 }  // namespace
 
-Cluster::Cluster(Environment& environment, const Layout& layout, ShardLog::Listener listener)
+Cluster::Cluster(Environment& environment, const Layout& layout, ShardLog::Listener listener,
+                 std::span<const ShardLog::Image> images)
     : environment_(environment),
       layout_(layout),
       listener_(std::move(listener)),
@@ -29,21 +31,27 @@ Cluster::Cluster(Environment& environment, const Layout& layout, ShardLog::Liste
     node(log(entry.shard).leader()).entry_applied(entry);
   };
   for (uint32_t shard = 0; shard < layout.shards; ++shard)
-    logs_.push_back(
-        std::make_unique<ShardLog>(environment, shard, all[shard % all.size()], applied));
+    logs_.push_back(std::make_unique<ShardLog>(environment, shard, all[shard % all.size()], applied,
+                                               images.empty() ? nullptr : &images[shard]));
+  // The shards of an image remember the sessions of earlier boots.
+  const uint64_t boot = images.empty() ? 1 : kBootAfterImage;
   for (const NodeId id : all)
-    nodes_.push_back(std::make_unique<Node>(*this, id, 1));
+    nodes_.push_back(std::make_unique<Node>(*this, id, boot));
   for (const auto& each : logs_)
     each->apply_ready();
 }
 
-// Fibers that return by themselves are much cheaper than those that an exception unwinds.
 Cluster::~Cluster() {
+  stop();
+  nodes_.clear();
+}
+
+// Fibers that return by themselves are much cheaper than those that an exception unwinds.
+void Cluster::stop() {
   environment_.end();
   for (const auto& each : nodes_)
     each->router().stop();
   environment_.scheduler().run_ready();
-  nodes_.clear();
 }
 
 void Cluster::run(Duration length, uint64_t order, const std::function<bool()>& done) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "observe/metrics.h"
@@ -17,8 +18,10 @@ namespace drumlin::sim::routers {
 
 class Cluster {
  public:
-  // `listener` gets each applied entry. The references must outlive the cluster.
-  Cluster(Environment& environment, const Layout& layout, ShardLog::Listener listener);
+  // `listener` gets each applied entry. The references must outlive the cluster. `images`: by
+  // shard, or none for empty shards.
+  Cluster(Environment& environment, const Layout& layout, ShardLog::Listener listener,
+          std::span<const ShardLog::Image> images = {});
   ~Cluster();
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
@@ -48,6 +51,8 @@ class Cluster {
   void disconnect(NodeId id) { disconnected_.insert(id); }
   void reconnect(NodeId id) { disconnected_.erase(id); }
   void heal();
+  // Ends the routers' own fibers. Only the destructor may follow.
+  void stop();
 
  private:
   void deliver(const Message& message);

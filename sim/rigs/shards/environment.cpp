@@ -40,7 +40,7 @@ void Environment::fail(std::string what) {
 }
 
 void Environment::report(std::string_view event) const {
-  listener_.event(fmt::format("{} ms: {}", to_ms(now_.time_since_epoch() - 1s), event));
+  listener_.event(fmt::format("{} ms: {}", to_ms(now_ - kBeginning), event));
 }
 
 NodeRuntime::NodeRuntime(Environment& environment, uint64_t seed)

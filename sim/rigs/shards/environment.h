@@ -16,8 +16,10 @@ namespace drumlin::sim::routers {
 // What all nodes and checkers of one schedule share.
 class Environment final : public Clock, public Chaos {
  public:
-  Environment(Scheduler& scheduler, const ScheduleListener& listener)
-      : scheduler_(scheduler), listener_(listener) {}
+  static constexpr Instant kBeginning{std::chrono::seconds(1)};
+
+  Environment(Scheduler& scheduler, const ScheduleListener& listener, Instant now = kBeginning)
+      : scheduler_(scheduler), listener_(listener), now_(now) {}
 
   Scheduler& scheduler() { return scheduler_; }
 
@@ -58,7 +60,7 @@ class Environment final : public Clock, public Chaos {
 
   Scheduler& scheduler_;
   const ScheduleListener& listener_;
-  Instant now_{std::chrono::seconds(1)};
+  Instant now_;
   TimerHeap timers_;
   std::map<std::string, uint32_t, std::less<>> rare_;
   std::optional<std::string> violation_;

@@ -91,6 +91,7 @@ class Messages {
   explicit Messages(Environment& environment) : environment_(environment) {}
 
   void set(Trap trap) { traps_.push_back(std::move(trap)); }
+  void remove_traps() { traps_.clear(); }
   // The message waits for its step, unless a trap takes it.
   void add(Message message);
   // Whether a trap has taken the message. If not, the caller may pass it on without a step.

@@ -72,6 +72,7 @@ Node::Node(Cluster& cluster, NodeId id, uint64_t boot)
   nodes_.set_peers(std::move(peers));
   router::Settings settings;
   settings.lifecycle_day = layout.day;
+  settings.bucket_partitions = layout.partitions;
   router_ = std::make_unique<router::Router>(runtime_, observe::Observer{log_, cluster.metrics()},
                                              router::Origin{id, boot}, cluster.table(), *this,
                                              nodes_, settings);

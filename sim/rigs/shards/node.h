@@ -31,6 +31,7 @@ class Node final : public replica::LocalReplicas {
 
   uint64_t boot() const { return boot_; }
   Runtime& runtime() { return runtime_; }
+  observe::Log& log() { return log_; }
   router::Router& router() { return *router_; }
 
   // A request has arrived.

@@ -6,15 +6,29 @@
 
 namespace drumlin::sim::routers {
 
-ShardLog::ShardLog(Environment& environment, uint32_t number, NodeId leader, Listener listener)
+ShardLog::ShardLog(Environment& environment, uint32_t number, NodeId leader, Listener listener,
+                   const Image* image)
     : environment_(environment),
       number_(number),
       listener_(std::move(listener)),
       rows_(kv::make_memory()),
-      state_(load()),
       leader_(leader) {
+  if (image != nullptr) {
+    DRUMLIN_CHECK(rows_->write(image->rows, kv::Access::kBlocking).ok());
+    bodies_ = image->bodies;
+    term_ = image->term;
+  }
+  reload();
+  if (image != nullptr) return;
   const shard::RaiseLevel raise{shard::kNewestLevel, std::string(shard::kFeatures.back())};
   append(shard::encode(shard::command_of(raise)))->ready = true;
+}
+
+ShardLog::Image ShardLog::image() const {
+  Image out{{}, bodies_, term_};
+  for (const auto row = rows_->cursor({}, {}); row->valid(); row->next())
+    out.rows.put(row->key(), std::string(row->value()));
+  return out;
 }
 
 std::unique_ptr<shard::Shard> ShardLog::load() const {
@@ -85,6 +99,7 @@ void ShardLog::store_bodies(const std::vector<shard::BodyEffect>& effects) {
 }
 
 std::string ShardLog::body_of(const shard::ObjectRecord& object) const {
+  if (object.size == 0) return {};
   const auto body = bodies_.find({object.body.index, object.body.ordinal});
   if (environment_.check(body != bodies_.end())) return body->second;
   environment_.fail(fmt::format("shard {} has deleted the body of {}, which a row still has",

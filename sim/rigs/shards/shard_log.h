@@ -29,8 +29,18 @@ struct AppliedEntry {
 class ShardLog {
  public:
   using Listener = std::function<void(const AppliedEntry&)>;
-  // The shard begins at the newest feature level.
-  ShardLog(Environment& environment, uint32_t number, NodeId leader, Listener listener);
+  using BodyKey = std::pair<uint64_t, uint32_t>;  // BodyId::index and BodyId::ordinal
+  // All that the committed entries have stored.
+  struct Image {
+    kv::Batch rows;
+    std::map<BodyKey, std::string> bodies;
+    Term term;
+  };
+
+  // Without an image, the shard begins empty at the newest feature level.
+  ShardLog(Environment& environment, uint32_t number, NodeId leader, Listener listener,
+           const Image* image = nullptr);
+  Image image() const;
 
   NodeId leader() const { return leader_; }
   const shard::Shard& state() const { return *state_; }
@@ -55,7 +65,6 @@ class ShardLog {
   Frozen freeze() const { return {rows_->snapshot(kv::Access::kBlocking), load()}; }
 
  private:
-  using BodyKey = std::pair<uint64_t, uint32_t>;  // BodyId::index and BodyId::ordinal
   std::unique_ptr<shard::Shard> load() const;
   std::string apply(std::string_view command);
   void store_bodies(const std::vector<shard::BodyEffect>& effects);

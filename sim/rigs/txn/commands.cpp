@@ -49,6 +49,7 @@ bool run_words(TxnHarness& harness, std::istringstream& in) {
   if (word == "reload") return harness.reload(n);
   // There may be no message left, for example in a shrunk schedule.
   if (word == "deliver") return harness.deliver(n), true;
+  if (word == "newest") return harness.deliver_newest(n), true;
   if (word == "deafen") return harness.deafen(n), true;
   if (word == "despair") return harness.despair(n), true;
   return false;

@@ -179,6 +179,12 @@ bool TxnHarness::deliver(size_t message) {
   return at.has_value();
 }
 
+bool TxnHarness::deliver_newest(size_t message) {
+  const auto at = position_of(message);
+  if (at) arrive(messages_.size() - 1 - *at);
+  return at.has_value();
+}
+
 // False if the message must wait for a lock.
 bool TxnHarness::arrive(size_t at) {
   const auto reply = apply(messages_[at]);

@@ -35,6 +35,8 @@ class TxnHarness {
   bool read(uint32_t key);
   void cut();
   bool deliver(size_t message);
+  // The same, counted from the end of the queue.
+  bool deliver_newest(size_t message);
   bool deafen(size_t message);
   bool despair(size_t message);
   bool restart(uint32_t node);

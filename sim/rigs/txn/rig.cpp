@@ -60,7 +60,28 @@ std::string draw_transaction(Rng& rng, uint64_t keys) {
   return out;
 }
 
+// The messages of one wide transaction wait, while those of resolvers overtake them.
+Schedule draw_overtaken(Rng& rng) {
+  const std::string shards = std::to_string(rng.between(3, 4));
+  Schedule out = {"transactions " + shards + " " + shards};
+  for (uint64_t rounds = rng.between(1, 3); rounds > 0; --rounds) {
+    out.push_back(std::string("begin 1 ") + (rng.chance(1, 4) ? "at-once" : "staged") +
+                  " 1= 2= 3=" + (shards == "4" ? " 4=" : ""));
+    out.emplace_back("deliver " + std::to_string(rng.chance(2, 3) ? 1 : rng.between(1, 3)));
+    out.emplace_back("resolve");
+    for (uint64_t steps = rng.between(4, 10); steps > 0; --steps) {
+      const uint64_t roll = rng.below(12);
+      out.push_back(roll < 8    ? "newest 1"
+                    : roll < 11 ? "deliver " + std::to_string(rng.between(1, 3))
+                                : "resolve");
+    }
+    out.insert(out.end(), 12, "deliver 1");
+  }
+  return out;
+}
+
 Schedule draw(Rng rng) {
+  if (rng.stream("overtaken").chance(1, 6)) return draw_overtaken(rng);
   const uint64_t shards = rng.between(1, 4);
   const uint64_t keys = rng.between(2, 6);
   Schedule out = {"transactions " + std::to_string(shards) + " " + std::to_string(keys)};

@@ -9,6 +9,7 @@
 //   read K                     a client reads key K
 //   cut                        a backup asks the next shard for its position; two rounds are a cut
 //   deliver M                  delivers the M-th queued message and its reply
+//   newest M                   the same, counted from the end of the queue
 //   deafen M                   delivers the M-th message but loses the reply; it is sent again
 //   despair M                  the sender of the M-th message times out; it may still arrive
 //   restart N                  restarts node N, which loses its coordinators

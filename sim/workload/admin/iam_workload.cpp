@@ -5,12 +5,11 @@
 
 #include <array>
 
-#include "auth/canonical.h"
 #include "auth/sigv4.h"
-#include "base/hash/digest.h"
 #include "base/text/uri.h"
 #include "http/client.h"
 #include "sim/plan/rounds.h"
+#include "sim/rigs/requests/message.h"
 #include "sim/workload/s3_client.h"
 #include "sim/workload/tolerances.h"
 
@@ -47,29 +46,6 @@ std::string iam_tag_parameters(const std::string& tag) {
   return fmt::format("&Tags.member.1.Key={0}&Tags.member.1.Value={0}", tag);
 }
 
-// auth::sign() signs only for the service s3.
-http::RequestHead signed_iam_request(const Endpoint& node, std::string_view form, WallTime now) {
-  const std::string time = auth::format_amz_date(now);
-  const std::string day = time.substr(0, 8);
-  const std::string scope = day + "/us-east-1/iam/aws4_request";
-  const std::string canonical =
-      fmt::format("POST\n/\n\nhost:{}\nx-amz-date:{}\n\nhost;x-amz-date\n{}", node.to_string(),
-                  time, hex(sha256(form)));
-  const std::string signature = hex(hmac_sha256(
-      auth::signing_key(kSecretKey, day, "us-east-1", "iam"),
-      fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, hex(sha256(canonical)))));
-  http::RequestHead head;
-  head.method = "POST";
-  head.target = "/";
-  head.headers.append("Host", node.to_string());
-  head.headers.append("Content-Type", "application/x-www-form-urlencoded");
-  head.headers.append("x-amz-date", time);
-  head.headers.append("Authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, "
-                                                   "SignedHeaders=host;x-amz-date, Signature={}",
-                                                   kAccessKey, scope, signature));
-  return head;
-}
-
 // Outcome::kDone stands for any definite answer.
 S3Answer ask_iam(Runtime& runtime, Cluster& cluster, uint32_t number, const std::string& form) {
   const Endpoint node = cluster.s3(number);
@@ -77,8 +53,10 @@ S3Answer ask_iam(Runtime& runtime, Cluster& cluster, uint32_t number, const std:
   limits.connect_timeout = 1s;
   http::Client client(runtime, node, limits);
   const Instant asked = runtime.clock().now();
-  const auto response = client.request(signed_iam_request(node, form, runtime.clock().wall()), form,
-                                       asked + S3Client::kPatience, 1 << 20);
+  const http::RequestHead head = requests::signed_iam_request(
+      node.to_string(), form, {std::string(kAccessKey), std::string(kSecretKey)},
+      runtime.clock().wall());
+  const auto response = client.request(head, form, asked + S3Client::kPatience, 1 << 20);
   S3Answer answer;
   if (response.is(Code::kUnavailable)) answer.outcome = Outcome::kNotDone;
   if (!response.ok()) return answer;

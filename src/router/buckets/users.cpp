@@ -27,10 +27,11 @@ Result<store::UserTablePtr> next_table(std::string_view answer, const store::Use
 }  // namespace
 
 Users::Users(Runtime& runtime, observe::Observer observer, ShardClient& shards,
-             store::UserSettings settings)
+             store::UserSettings settings, RouterObserver* watch)
     : runtime_(runtime),
       shards_(shards),
       settings_(std::move(settings)),
+      watch_(watch),
       refreshed_(runtime.scheduler(), runtime.clock()),
       reads_(observer.metrics.counter("drumlin_router_user_reads_total",
                                       "Reads of the table of users from shard 0")),
@@ -39,8 +40,12 @@ Users::Users(Runtime& runtime, observe::Observer observer, ShardClient& shards,
 
 Result<store::UserTablePtr> Users::users(Instant deadline) {
   const Instant now = runtime_.clock().now();
-  if (!known(now - kFresh, needed_)) return wait_for(now - kFresh, needed_, deadline);
-  if (now - as_of_ >= kRefreshAfter) begin_refresh(after(runtime_.clock(), kBackgroundTime));
+  if (!known(now - kFresh, needed_)) {
+    DRUMLIN_TRY(wait_for(now - kFresh, needed_, deadline).status());
+  } else if (now - as_of_ >= kRefreshAfter) {
+    begin_refresh(after(runtime_.clock(), kBackgroundTime));
+  }
+  if (watch_ != nullptr) watch_->users_served(table_->version(), runtime_.clock().now() - now);
   return table_;
 }
 
@@ -55,9 +60,11 @@ Result<store::UserTablePtr> Users::latest(Instant deadline) {
 }
 
 store::UserTablePtr Users::cached(Instant now) const {
-  return published_.with([now](const Published& known) -> store::UserTablePtr {
+  store::UserTablePtr table = published_.with([now](const Published& known) -> store::UserTablePtr {
     return now < known.until ? known.table : nullptr;
   });
+  if (watch_ != nullptr && table != nullptr) watch_->users_served(table->version(), Duration(0));
+  return table;
 }
 
 // Compares numbers and not times, because two reads can begin at the same instant.

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/guarded.h"
+#include "router/observer.h"
 #include "router/shard_client.h"
 #include "store/users.h"
 
@@ -20,7 +21,7 @@ class Users {
   static constexpr Duration kRefreshAfter = 450ms;
 
   Users(Runtime& runtime, observe::Observer observer, ShardClient& shards,
-        store::UserSettings settings = {});
+        store::UserSettings settings = {}, RouterObserver* watch = nullptr);
 
   const store::UserSettings& settings() const { return settings_; }
   // A table that is at most kFresh old. Yields only if there is none. kUnavailable.
@@ -48,6 +49,7 @@ class Users {
   Runtime& runtime_;
   ShardClient& shards_;
   const store::UserSettings settings_;
+  RouterObserver* const watch_;
   store::UserTablePtr table_;
   Instant as_of_{};          // when the read of table_ began
   uint64_t as_of_read_ = 0;  // and its number

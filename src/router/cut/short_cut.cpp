@@ -31,11 +31,12 @@ std::map<NodeId, std::vector<replica::LogEnd>> newest_ends(
 }
 
 ShortCuts::ShortCuts(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes,
-                     const replica::LocalReplicas& local, uint32_t shards)
+                     const replica::LocalReplicas& local, uint32_t shards, RouterObserver* watch)
     : runtime_(runtime),
       nodes_(nodes),
       local_(local),
       shards_(shards),
+      watch_(watch),
       pause_(kUsualPauseLimit),
       taken_(metrics.counter("drumlin_cuts_total", "Attempts at a cut for a standby or a backup",
                              {{"result", "taken"}})),
@@ -78,6 +79,7 @@ Result<shard::Cut> ShortCuts::attempt(Instant deadline) {
   }
   // Only between the rounds does the cut have all earlier writes and no later ones.
   out.time = local_.cluster_time(runtime_.clock());
+  const Instant moment = runtime_.clock().now();
   const auto newest = newest_ends(reported);
   const std::vector<std::pair<NodeId, std::vector<replica::LogEnd>>> leaders(newest.begin(),
                                                                              newest.end());
@@ -109,6 +111,7 @@ Result<shard::Cut> ShortCuts::attempt(Instant deadline) {
       out.changes += at.feed.changes;
     }
   }
+  if (watch_ != nullptr) watch_->cut_taken(out, runtime_.clock().now() - moment);
   return out;
 }
 

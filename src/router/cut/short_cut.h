@@ -14,6 +14,7 @@
 
 #include "replica/cut/cut_participant.h"
 #include "replica/local_replicas.h"
+#include "router/observer.h"
 #include "rpc/nodes.h"
 
 namespace drumlin::router {
@@ -27,7 +28,7 @@ class ShortCuts {
  public:
   // All references must outlive it.
   ShortCuts(Runtime& runtime, observe::Metrics& metrics, const rpc::Nodes& nodes,
-            const replica::LocalReplicas& local, uint32_t shards);
+            const replica::LocalReplicas& local, uint32_t shards, RouterObserver* watch);
 
   // Tries until the deadline. Yields. kUnavailable. REQUIRES: all nodes serve shard::kSites.
   Result<shard::Cut> take(Instant deadline, Cancellation* stop = nullptr);
@@ -42,6 +43,7 @@ class ShortCuts {
   const rpc::Nodes& nodes_;
   const replica::LocalReplicas& local_;
   const uint32_t shards_;
+  RouterObserver* const watch_;  // may be null
   Duration pause_;
   observe::Counter& taken_;
   observe::Counter& failed_;
