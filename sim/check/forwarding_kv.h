@@ -1,4 +1,4 @@
-// ForwardingKv: passes all calls to another store. Checkers override those that they watch.
+// ForwardingKv: passes all calls to another store. Checkers and faults override some of them.
 #pragma once
 
 #include <memory>

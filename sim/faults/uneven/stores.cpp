@@ -4,44 +4,32 @@
 #include <memory>
 #include <utility>
 
+#include "sim/check/forwarding_kv.h"
 #include "sim/runtime/process.h"
 
 namespace drumlin::sim {
 
-class StoreFaults::Store final : public kv::Kv {
+class StoreFaults::Store final : public ForwardingKv {
  public:
   Store(Process& process, Troubles& troubles, std::unique_ptr<kv::Kv> inner)
-      : process_(process), troubles_(troubles), inner_(std::move(inner)) {}
+      : ForwardingKv(std::move(inner)), process_(process), troubles_(troubles) {}
 
-  Result<std::optional<std::string>> get(std::string_view key) const override {
-    return inner_->get(key);
-  }
-  std::unique_ptr<kv::Cursor> cursor(std::string_view lower,
-                                     std::string_view upper) const override {
-    return inner_->cursor(lower, upper);
-  }
-  std::unique_ptr<kv::View> snapshot(kv::Access access) const override {
-    return inner_->snapshot(access);
-  }
   Status write(const kv::Batch& batch, kv::Access access) override {
     DRUMLIN_TRY(admit(troubles_.writes, access));
-    return inner_->write(batch, access);
+    return ForwardingKv::write(batch, access);
   }
   Status write_logged(const kv::Batch& batch) override {
     DRUMLIN_TRY(admit(troubles_.writes, kv::Access::kBlocking));
-    return inner_->write_logged(batch);
+    return ForwardingKv::write_logged(batch);
   }
   Status sync_log() override {
     DRUMLIN_TRY(failure_);
-    return inner_->sync_log();
+    return ForwardingKv::sync_log();
   }
   Status flush() override {
     DRUMLIN_TRY(admit(troubles_.flushes, kv::Access::kBlocking));
-    return inner_->flush();
+    return ForwardingKv::flush();
   }
-  bool durable() const override { return inner_->durable(); }
-  std::string_view engine() const override { return inner_->engine(); }
-  kv::Upkeep& upkeep() override { return inner_->upkeep(); }
 
  private:
   Status admit(Trouble& trouble, kv::Access access) {
@@ -62,7 +50,6 @@ class StoreFaults::Store final : public kv::Kv {
 
   Process& process_;
   Troubles& troubles_;
-  const std::unique_ptr<kv::Kv> inner_;
   Status failure_;
 };
 

@@ -41,7 +41,8 @@ struct Answer {
 http::RequestHead signed_iam_request(std::string_view host, std::string_view form,
                                      const auth::Credentials& keys, WallTime now);
 
-// The text between the first `opening` and the next `closing`; empty if there is none.
+// Extracts the value of an XML element or a JSON member: between("<a>1</a>", "<a>", "<") is "1".
+// Empty if the text does not contain `opening`.
 std::string_view between(std::string_view text, std::string_view opening, std::string_view closing);
 
 }  // namespace drumlin::sim::requests

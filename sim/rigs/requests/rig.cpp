@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 #include "sim/rigs/requests/draw.h"
 #include "sim/rigs/requests/serial_order.h"
+#include "sim/rigs/shards/scheduled_rig.h"
 
 namespace drumlin::sim::requests {
 namespace {
@@ -234,25 +235,12 @@ std::optional<Failure> play_on(Scheduler& scheduler, const Schedule& schedule, u
   return std::nullopt;
 }
 
-std::optional<Failure> play_requests(const Schedule& schedule, uint64_t& checks,
-                                     const ScheduleListener& listener) {
-  Scheduler scheduler;
-  return play_on(scheduler, schedule, checks, listener);
-}
-
-// The schedules share a scheduler for its pool of stacks, which are expensive to map.
-Player make_player() {
-  return [scheduler = std::make_shared<Scheduler>()](const Schedule& schedule, uint64_t& checks) {
-    return play_on(*scheduler, schedule, checks, {});
-  };
-}
-
 }  // namespace
 }  // namespace drumlin::sim::requests
 
 namespace drumlin::sim {
 
-const Rig kRequestsRig{"requests", requests::draw_schedule, requests::play_requests,
-                       requests::make_player};
+const Rig kRequestsRig =
+    routers::scheduled_rig<requests::play_on>("requests", requests::draw_schedule);
 
 }  // namespace drumlin::sim

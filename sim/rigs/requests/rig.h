@@ -15,7 +15,8 @@
 //                                the same, but after SKIP of its calls to shards have reached STAGE
 //                                (request, entry or reply), the next one meets ACTION: hold, lose
 //                                or late, as in the rig of routers. The next requests overlap it
-//   end                          the call goes on, and the requests since `begin` are judged
+//   end                          releases the held call, and checks that the overlapping requests
+//                                fit a serial order
 //   restart N                    node N loses its memory
 //   leader S N                   node N takes over shard S
 //

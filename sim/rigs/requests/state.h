@@ -21,8 +21,9 @@ class State {
 
   // The first line that differs from the other's, with that; empty: they are equal.
   std::string difference_from(const State& other) const;
-  // Describes a lock that this state has and `later` lacks; empty: there is none. `bypassed`: a
-  // request in between has asked to bypass GOVERNANCE. `unheld`: one has lifted a legal hold.
+  // Returns an error text if a version with a retention or legal hold is deleted or less protected
+  // in `later`, and else an empty string. Set `bypassed` if a request in between has bypassed
+  // GOVERNANCE, and `unheld` if one has lifted a legal hold.
   std::string broken_lock(const State& later, bool bypassed, bool unheld) const;
   // The text with versions in place of $0 to $9.
   std::string with_versions(std::string_view text) const;

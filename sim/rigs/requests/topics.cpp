@@ -40,7 +40,8 @@ Topic objects() {
           {kPut, kPut, kPutIf, kDelete, kRename, kCopy, kCopyOntoItself, kTransact, kDeleteBoth,
            kTagVersion, kGet,
            {"⟨PUT|GET⟩ /box/a x-amz-server-side-encryption-customer-algorithm:AES256 "
-            "x-amz-server-side-encryption-customer-key:a2tra2tra2tra2tra2tra2tra2tra2tra2tra2tra2s= "
+            "x-amz-server-side-encryption-customer-key:"
+            "a2tra2tra2tra2tra2tra2tra2tra2tra2tra2tra2s= "
             "x-amz-server-side-encryption-customer-key-md5:mT2HRsMGJ5IX5C+0rreZ8Q==⟨| -- x⟩"},
            {"DELETE /box/⟨a|b⟩?tagging"},
            {"PUT /box/⟨a|b⟩?acl x-amz-acl:⟨private|public-read⟩"}}};
@@ -68,7 +69,8 @@ Topic locks() {
            "versions box", "watch GET /box?object-lock"},
           {kDelete, kRename, kCopyOntoItself, kTransact, kVersioning,
            {"PUT /box/a⟨| x-amz-object-lock-legal-hold:ON⟩⟨| x-amz-object-lock-mode:"
-            "⟨GOVERNANCE|COMPLIANCE⟩ x-amz-object-lock-retain-until-date:2101-01-01T00:00:00Z⟩ -- y"},
+            "⟨GOVERNANCE|COMPLIANCE⟩ x-amz-object-lock-retain-until-date:2101-01-01T00:00:00Z⟩"
+            " -- y"},
            {"PUT /box/a x-amz-drumlin-source-version-id:⟨null|$0⟩ -- y"},
            {"DELETE /box/a?versionId=$⟨0|1⟩⟨| x-amz-bypass-governance-retention:true⟩"},
            {"DELETE /box/a?versionId=$⟨0|1⟩⟨| x-amz-bypass-governance-retention:true⟩"},

@@ -10,6 +10,7 @@
 #include "base/text/text.h"
 #include "sim/rigs/shards/clients.h"
 #include "sim/rigs/shards/draw.h"
+#include "sim/rigs/shards/scheduled_rig.h"
 
 namespace drumlin::sim::routers {
 namespace {
@@ -323,25 +324,11 @@ std::optional<Failure> play_on(Scheduler& scheduler, const Schedule& schedule, u
   return std::nullopt;
 }
 
-std::optional<Failure> play_routers(const Schedule& schedule, uint64_t& checks,
-                                    const ScheduleListener& listener) {
-  Scheduler scheduler;
-  return play_on(scheduler, schedule, checks, listener);
-}
-
-// The schedules share a scheduler for its pool of stacks, which are expensive to map.
-Player make_player() {
-  return [scheduler = std::make_shared<Scheduler>()](const Schedule& schedule, uint64_t& checks) {
-    return play_on(*scheduler, schedule, checks, {});
-  };
-}
-
 }  // namespace
 }  // namespace drumlin::sim::routers
 
 namespace drumlin::sim {
 
-const Rig kRoutersRig{"routers", routers::draw_schedule, routers::play_routers,
-                      routers::make_player};
+const Rig kRoutersRig = routers::scheduled_rig<routers::play_on>("routers", routers::draw_schedule);
 
 }  // namespace drumlin::sim
