@@ -5,11 +5,9 @@ import re
 import tomllib
 import unittest
 from collections.abc import Iterator
-from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SETTINGS = "tests/docs/checked_settings.toml"
-MOST_UNCHECKED = 17  # only ever lowered
 PROMISING_SETTING = r"(?:limits|timers)\.\w+|(?:changes|site)\.\w+_bytes|\w+\.\w+_(?:us|ms|s)"
 
 
@@ -47,14 +45,14 @@ def unchecked_promises(page: str, known: set[str]) -> Iterator[str]:
                     yield f"'{row[0]}' names {name}, which is no checker or test"
 
 
-def unchecked_settings(page: str, listed: dict[str, Any], known: set[str]) -> Iterator[str]:
+def unchecked_settings(page: str, checks: dict[str, str], known: set[str]) -> Iterator[str]:
     promising = set(re.findall(rf"^\| `({PROMISING_SETTING})`", page, re.MULTILINE))
-    named = {*listed["checked"], *listed["unchecked"]}
+    named = set(checks)
     for setting in sorted(promising - named):
         yield f"{setting} needs a check, and a line in {SETTINGS}"
     for setting in sorted(named - promising):
         yield f"{setting} is no setting that promises something"
-    for setting, check in listed["checked"].items():
+    for setting, check in checks.items():
         path, _, name = check.partition(": ")
         is_test = name and (ROOT / path).is_file() and re.search(rf"\b{name}\b", read(path))
         if check not in known and not is_test:
@@ -66,9 +64,8 @@ class Guarantees(unittest.TestCase):
         self.assertEqual(list(unchecked_promises(read("docs/GUARANTEES.md"), checkers())), [])
 
     def test_each_promising_setting_names_its_check(self) -> None:
-        listed = tomllib.loads(read(SETTINGS))
-        self.assertEqual(list(unchecked_settings(read("docs/SETTINGS.md"), listed, checkers())), [])
-        self.assertLessEqual(len(listed["unchecked"]), MOST_UNCHECKED)
+        checks = tomllib.loads(read(SETTINGS))["checked"]
+        self.assertEqual(list(unchecked_settings(read("docs/SETTINGS.md"), checks, checkers())), [])
 
     def test_a_promise_without_a_check_is_found(self) -> None:
         page = ("| a | checked by |\n|---|---|\n| good | `vote`, `tests/docs/docs_test.py` |\n| bare | trust |\n"
@@ -78,9 +75,9 @@ class Guarantees(unittest.TestCase):
 
     def test_a_setting_without_a_check_is_found(self) -> None:
         page = "| `a.new_ms` |\n| `a.name` |\n| `limits.good` |\n| `limits.renamed` |\n"
-        listed = {"unchecked": ["limits.gone"],
-                  "checked": {"limits.good": "vote", "limits.renamed": "tests/docs/docs_test.py: test_absent"}}
-        found = list(unchecked_settings(page, listed, {"vote"}))
+        checks = {"limits.gone": "vote", "limits.good": "vote",
+                  "limits.renamed": "tests/docs/docs_test.py: test_absent"}
+        found = list(unchecked_settings(page, checks, {"vote"}))
         self.assertEqual([finding.split()[0] for finding in found], ["a.new_ms", "limits.gone", "limits.renamed"])
 
 

@@ -185,6 +185,25 @@ TEST_F(SnapshotsTest, LostRequestsAndLostAnswersCostARetry) {
   expect_the_same();
 }
 
+TEST_F(SnapshotsTest, PartsAreSentAtTheRate) {
+  for (const uint64_t rate : {0, 100, 1000}) {
+    leader.services.options.snapshot_bytes_per_s = rate;
+    std::vector<Instant> arrivals;
+    size_t bytes = 0;
+    wire.far = [&](const SnapshotPart& part) -> Result<SnapshotReply> {
+      arrivals.push_back(world.clock().now());
+      if (part.last) return SnapshotReply{0, part.index};
+      for (const SnapshotPart::Row& row : part.rows)
+        bytes += row.key.size() + row.value.size() + 16;  // with its framing
+      return SnapshotReply{part.offset + part.rows.size(), LogIndex()};
+    };
+    send();
+    ASSERT_GT(arrivals.size(), 3u);
+    EXPECT_NEAR(to_seconds(arrivals.back() - arrivals.front()),
+                rate == 0 ? 0 : static_cast<double>(bytes) / static_cast<double>(rate), 0.01);
+  }
+}
+
 TEST_F(SnapshotsTest, RowsThatDoNotMatchTheirHashAreNotTaken) {
   wire.far = [this](SnapshotPart part) {
     if (parts == 2) part.rows.at(0).value += "!";

@@ -26,6 +26,11 @@ drumlin_test(
   DEPS base runtime raft wal kv/api bodies/kv shard replica node sim/runtime sim/rocksdb)
 
 drumlin_test(
+  NAME sim_settings_test
+  SOURCES settings_test.cpp
+  DEPS base runtime router node sim/runtime sim/rocksdb)
+
+drumlin_test(
   NAME sim_growth_test
   SOURCES growth_test.cpp
   DEPS base runtime placement node sim/runtime sim/rocksdb)
