@@ -141,9 +141,17 @@ void CatalogueHistory::apply_to_buckets(Instant now, LogIndex index,
   if (const auto* create = get_if<shard::CreateBucket>(&payload)) {
     Timeline<BucketSnapshot>& states = buckets_[create->name];
     if (states.latest().phase) return;
-    states.set(now, {BucketState::kCreating, index.value(), 1, create->owner, {}});
+    BucketSnapshot made{BucketState::kCreating, index.value(), 1, create->owner, {}};
+    for (const auto& [item, value] : create->settings)
+      made.settings.emplace(item, BucketSnapshot::Setting{value, made.epoch, now});
+    states.set(now, std::move(made));
   } else if (const auto* activate = get_if<shard::ActivateBucket>(&payload)) {
-    move(activate->name, BucketState::kCreating, BucketState::kActive);
+    BucketSnapshot next = buckets_[activate->name].latest();
+    if (next.phase != BucketState::kCreating) return;
+    const bool has_versioning = next.settings.contains(std::string(shard::kVersioningItem));
+    next.phase = has_versioning ? BucketState::kReopening : BucketState::kActive;
+    if (has_versioning) ++next.epoch;
+    buckets_[activate->name].set(now, std::move(next));
   } else if (const auto* owned = get_if<shard::BeginOwnedDelete>(&payload)) {
     move(owned->name, BucketState::kActive, BucketState::kDeleting);
   } else if (const auto* begin = get_if<shard::BeginDelete>(&payload)) {

@@ -64,7 +64,7 @@ FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluste
     cluster.replica_events().listen([this](const ReplicaEvent& event) { check_restart(event); });
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {
     SimDisk& system = cluster.machine(node).disk();
-    system.set_call_observer(
+    system.add_call_observer(
         [this, node, &system](const IoCall& call) { before(node, system, call); });
     cluster.machine(node).drives().set_observer(
         [this, node](const Device& device, const IoCall& call) {
@@ -140,6 +140,11 @@ void FragmentChecker::check_restart(const ReplicaEvent& event) {
 void FragmentChecker::applied(const AppliedCommands::Entry& entry) {
   if (judges_new_bodies_) check_new_bodies(entry.group);
   const shard::Payload& payload = entry.command.payload;
+  if (const auto* const put = get_if<shard::PutRegistry>(&payload);
+      put != nullptr && uses_only_files_ && !loses_state_ &&
+      shard::decode_reply(entry.reply).value().code == Code::kOk) {
+    check_removals(placement::Registry::decode(put->next.bytes).value());
+  }
   const auto* const finish = get_if<shard::FinishCoding>(&payload);
   const auto* const next = get_if<shard::SwitchSlot>(&payload);
   if (finish == nullptr && next == nullptr && get_if<shard::BeginCoding>(&payload) == nullptr &&
@@ -183,6 +188,30 @@ void FragmentChecker::check_new_bodies(GroupId group) {
     if (holders >= raft::majority_of(voters)) continue;
     verdict_.safety("copies", fmt::format("{} is committed with {} durable copies, for {} voters",
                                           id.path(), holders, voters));
+  }
+}
+
+// A node that is down cannot say what it has, and the operator may give it up.
+void FragmentChecker::check_removals(const placement::Registry& registry) {
+  for (uint32_t node = 1; node <= cluster_.nodes() && !on_removal_; ++node) {
+    if (!registry.was_removed(NodeId(node)) || !removed_.insert(node).second) continue;
+    for (uint32_t shard = 0; shard < cluster_.shards() && cluster_.takes_part(node); ++shard) {
+      const auto bodies = ShardBodies::of(cluster_, shard);
+      if (!bodies) continue;
+      for (const auto& [number, body] : bodies->live) {
+        const drives::FileId id{shard, number};
+        if (body.coded()) continue;
+        verdict_.evaluated("deletion");
+        const drives::Content content = bodies->content_of(id).value();
+        if (!read_intact(cluster_.machine(node), id, content) ||
+            may_be_elsewhere(node, id, content)) {
+          continue;
+        }
+        verdict_.safety(
+            "deletion",
+            fmt::format("node {} is removed with {}, the last copy of its body", node, id.path()));
+      }
+    }
   }
 }
 

@@ -9,7 +9,7 @@
 //   spread     a node puts fragments of a body on one drive, although it has enough
 //   deletion   a node deletes its last intact file of a needed copy or fragment, or gives up a
 //              drive that has it; a node restarts with a state that needs a deleted copy; a node
-//              that has left a shard deletes a copy that no other node has
+//              that has left a shard deletes a copy that no other node has, or is removed with it
 //   mounts     a node writes to the mount point of a missing drive
 //
 // Files that a fault may have taken (Cluster::may_have_lost()) are excused.
@@ -42,6 +42,7 @@ class FragmentChecker {
  private:
   void applied(const AppliedCommands::Entry& entry);
   void check_new_bodies(GroupId group);
+  void check_removals(const placement::Registry& registry);
   void check_slots(const ShardBodies& bodies);
   void check_switch(const ShardBodies& bodies, const shard::SwitchSlot& next);
   void check_coded(const ShardBodies& bodies, const shard::LargeBody& body);
@@ -63,6 +64,7 @@ class FragmentChecker {
   std::set<std::pair<GroupId, LogIndex>> switches_;  // whose first replica is being checked
   const bool judges_new_bodies_;
   std::set<std::pair<GroupId, uint64_t>> committed_bodies_;
+  std::set<uint32_t> removed_;
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;
   std::map<std::pair<GroupId, NodeId>, LogIndex> relied_on_;

@@ -28,6 +28,8 @@ FreshnessChecker::FreshnessChecker(World& world, const Plan& plan, Cluster& clus
   cluster.replica_events().listen([this](const ReplicaEvent& event) {
     using What = ReplicaEvent::What;
     if (event.what == What::kApplied) applied(event);
+    if (event.what == What::kAppended)
+      appended_[{event.group, event.term}].note(world_.now(), event.index.value());
     if (event.what == What::kConfirmed) confirmed(event);
   });
 }
@@ -65,11 +67,14 @@ void FreshnessChecker::cut_taken(const shard::Cut& cut, Duration age) {
     cluster_.verdict().evaluated("cut");
     const uint64_t end = cut.shards[shard].at.index;
     const uint64_t applied = applied_[GroupId(shard)].before(moment);
-    if (applied <= end) continue;
+    // Its leader could have acknowledged such an entry at any time.
+    const Term term = cluster_.raft().history(GroupId(shard)).at(LogIndex(end)).term;
+    const uint64_t appended = appended_[{GroupId(shard), term}].before(moment);
+    if (std::max(applied, appended) <= end) continue;
     cluster_.verdict().safety(
         "cut",
-        fmt::format("a cut ends shard {} at entry {}, although entry {} was applied at its moment",
-                    shard, end, applied));
+        fmt::format("a cut ends shard {} at entry {}, although entry {} existed at its moment",
+                    shard, end, std::max(applied, appended)));
   }
 }
 

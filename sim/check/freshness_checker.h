@@ -2,7 +2,7 @@
 // time. So it finds an outdated state even if no client asks for the key that differs. Violations:
 //
 //   read    a leader confirms a read at an index before an entry that was applied when it was asked
-//   cut     a cut lacks an entry that was applied at its moment
+//   cut     a cut lacks an entry that was applied at its moment, or that its leader had appended
 //   access  a request is judged by a table of users that was outdated a second before
 #pragma once
 
@@ -41,6 +41,7 @@ class FreshnessChecker final : public router::RouterObserver {
   Cluster& cluster_;
   const bool may_lose_rows_;
   std::map<GroupId, HighWater> applied_;
+  std::map<std::pair<GroupId, Term>, HighWater> appended_;
   HighWater users_;  // the version of their table
 };
 

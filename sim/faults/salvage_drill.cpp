@@ -262,7 +262,9 @@ void SalvageDrill::damage_and_salvage() {
                               ? static_cast<uint32_t>(rng_.between(1, cluster_.nodes()))
                               : 0;
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
-    cluster_.machine(node).disk().set_call_observer(
+    // The other checkers go by rows, which a salvage replaces.
+    cluster_.machine(node).disk().remove_call_observers();
+    cluster_.machine(node).disk().add_call_observer(
         [this, node](const IoCall& call) { copies_.before(node, call); });
     if (node == spared) continue;
     damaged_ |= 1U << (node - 1);

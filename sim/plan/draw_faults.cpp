@@ -209,7 +209,10 @@ class FaultDrawer {
     if (victim == 0) return;
     put(at, FaultKind::kImage, victim);
     uint32_t then = at + 300 + log(200, 4000);
-    for (uint64_t starts = rng_.below(3); starts > 0; --starts) {
+    const uint64_t restarts = rng_.below(3);
+    // Then only its position tells the copy apart, and peers get that every two seconds.
+    if (restarts == 0) then = at + static_cast<uint32_t>(rng_.between(2300, 3000));
+    for (uint64_t starts = restarts; starts > 0; --starts) {
       put(then, FaultKind::kCrash, victim, 1);
       put(then + 200, FaultKind::kRestart, victim);
       then += 500 + log(200, 2000);

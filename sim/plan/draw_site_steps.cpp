@@ -98,8 +98,8 @@ class SiteStepDrawer {
   }
 
   void remote_fault() {
-    static constexpr std::array<std::string_view, 7> kOfRemotes = {
-        "down", "hang", "lossy", "lossy", "lossy", "refuses", "garbles"};
+    static constexpr std::array<std::string_view, 8> kOfRemotes = {
+        "down", "hang", "lossy", "lossy", "lossy", "refuses", "garbles", "slow"};
     const std::string_view kind = rng_.pick(kOfRemotes);
     out_.push_back(fmt::format("remote {} {}", kind, rng_.between(500, 9000)));
   }
@@ -128,7 +128,7 @@ class SiteStepDrawer {
     out_.push_back(fmt::format("{} {} {} {}", kind, site, node, kind == "stop" ? 0 : length));
   }
 
-  void aim(Probes probes, bool promotes, uint64_t longest = 2500) {
+  void aim(Probes probes, bool promotes) {
     static constexpr std::array<std::string_view, 6> kFaults = {"kill",  "power",   "power",
                                                                 "pause", "isolate", "down"};
     const std::string_view probe = rng_.pick(probes);
@@ -136,7 +136,7 @@ class SiteStepDrawer {
         probes.data() == kCycleProbes.data() || probes.data() == kRemoteProbes.data()
             ? rng_.below(8)
             : 0;
-    const uint64_t length = rng_.between(100, longest);
+    const uint64_t length = rng_.between(100, 2500);
     out_.push_back(fmt::format("aim {} {} {} {}{}", probe, skip, length, rng_.pick(kFaults),
                                promotes && roles_may_change_ ? " hasty" : ""));
   }
@@ -173,10 +173,20 @@ class SiteStepDrawer {
     task("switch");
   }
 
+  // A primary thaws after 15 s, and the standby then goes on with a switch that is over.
+  void outlast_the_freeze() {
+    static constexpr std::array<std::string_view, 4> kFaults = {"down", "down", "pause", "kill"};
+    const std::string_view probe = rng_.chance(2, 3) ? "site.yielding" : rng_.pick(kSwitchProbes);
+    const uint64_t length = rng_.between(15'500, 19'000);
+    out_.push_back(fmt::format("aim {} 0 {} {}", probe, length, rng_.pick(kFaults)));
+    out_.emplace_back("switch");
+    out_.push_back(fmt::format("run {}", length + 2000));
+    task("follow");
+  }
+
   void exchange() {
-    // A primary thaws after 15 s.
-    const uint64_t longest = rng_.chance(1, 6) ? 25'000 : 2500;
-    if (rng_.chance(2, 3)) aim(kSwitchProbes, rng_.chance(1, 3), longest);
+    if (rng_.chance(1, 4)) return outlast_the_freeze();
+    if (rng_.chance(2, 3)) aim(kSwitchProbes, rng_.chance(1, 3));
     switch_roles();
     run(1500);
     task("follow");

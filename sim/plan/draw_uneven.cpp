@@ -26,7 +26,7 @@ class UnevenDrawer {
       : root_(root), rng_(root), scenario_(scenario), plan_(plan) {}
 
   void draw() {
-    if (chooses("uneven", 1, 2)) draw_setups();
+    if (chooses("uneven", can_crowd_a_zone() ? 7 : 4, 8)) draw_setups();
     if (plan_.budget == 0) return;
     if (chooses("store_stall", 1, 6)) draw_store_faults(FaultKind::kStoreStall);
     if (chooses("store_error", 1, 8)) draw_store_faults(FaultKind::kStoreError);
@@ -74,16 +74,22 @@ class UnevenDrawer {
     return out;
   }
 
+  // Only then do slots that are spread over the nodes differ from those spread over the zones.
+  bool can_crowd_a_zone() const { return plan_.nodes >= 5 && plan_.has(FaultKind::kCoding); }
+
   void draw_setups() {
     // Zones count only once the cluster has a registry.
     const bool has_zones =
         plan_.nodes >= 3 && (plan_.changes_members() || plan_.has(FaultKind::kCoding));
     if (!has_zones && plan_.drives == 0) return;
     if (has_zones) plan_.zones = std::min(plan_.nodes, rng_.chance(1, 4) ? 2 : between(3, 4));
+    const bool has_one_large_zone = can_crowd_a_zone() && rng_.chance(2, 3);
+    if (has_one_large_zone) plan_.zones = 3;
     for (uint32_t node = 1; node <= plan_.nodes; ++node) {
       NodeSetup setup = plan_.setup_of(node);
       // The first zone is mostly the largest.
       if (has_zones) setup.zone = rng_.chance(1, 2) ? 1 : between(2, plan_.zones);
+      if (has_one_large_zone) setup.zone = std::min(node, plan_.zones);
       if (plan_.drives > 0 && rng_.chance(1, 2)) setup.drives = between(0, kMaxDrives);
       if (setup.drives > 0 && plan_.oracle == 0 && rng_.chance(1, 3)) setup.drive_kib = log(8, 256);
       plan_.setups.push_back(setup);

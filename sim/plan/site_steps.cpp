@@ -22,8 +22,8 @@ constexpr std::array<std::string_view, 6> kNodeFaultNames = {"kill",  "power",  
                                                              "pause", "isolate", "depose"};
 constexpr std::array<std::string_view, 5> kLinkFaultNames = {"down", "one_way", "silent", "reset",
                                                              "slow"};
-constexpr std::array<std::string_view, 5> kRemoteFaultNames = {"down", "hang", "lossy", "refuses",
-                                                               "garbles"};
+constexpr std::array<std::string_view, 6> kRemoteFaultNames = {"down",    "hang",    "lossy",
+                                                               "refuses", "garbles", "slow"};
 
 template <typename Enum>
 bool read_name(std::string_view word, StepWords names, Enum& out) {

@@ -25,7 +25,7 @@
 //                       After `stop` the service manager chooses the time, so MS must be 0
 //   depose SITE NODE MS pauses the node and hides its successors, as a cut begins
 //   link down|one_way|silent|reset|slow MS         between the sites
-//   remote down|hang|lossy|refuses|garbles MS      see sim/sites/remotes/servers.h
+//   remote down|hang|lossy|refuses|garbles|slow MS    see sim/sites/remotes/servers.h
 //   skew SITE MS [behind]      the clocks of the site are wrong from now on
 //   aim PROBE SKIP MS FAULT [hasty]   when a node reaches the probe, such as site.staged, after
 //                       SKIP times. FAULT: kill, power, pause, isolate, or down for the link
@@ -48,6 +48,7 @@ enum class RemoteFault : uint8_t {
   kLossy,    // throttles, fails, loses answers, and applies requests late
   kRefuses,  // some writes for good, and moves the leaders of Kafka
   kGarbles,  // stores other bytes in the tier
+  kSlow,     // answers after a second or two
 };
 
 enum class SiteDrill : uint8_t {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/parts.h"
+#include "sim/check/log_reuse_checker.h"
 #include "sim/check/unequal_nodes.h"
 
 namespace drumlin::sim {
@@ -41,6 +42,7 @@ CheckedCluster::CheckedCluster(World& world, Plan plan, const Verdict& verdict,
   if (plan_.oracle != 0) supervise();
   if (plan_.has_hosts()) hosts_.emplace(world, plan_, cluster_);
   check_unequal_nodes(plan_, cluster_);
+  check_log_reuse(plan_, cluster_);
 }
 
 Supervision& CheckedCluster::supervise() {

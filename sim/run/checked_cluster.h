@@ -12,6 +12,7 @@
 #include "sim/check/fragment_checker.h"
 #include "sim/check/freshness_checker.h"
 #include "sim/check/host_checker.h"
+#include "sim/check/known_disks_checker.h"
 #include "sim/check/registry_checker.h"
 #include "sim/check/state_probes.h"
 #include "sim/check/two_phase_checker.h"
@@ -71,6 +72,7 @@ class CheckedCluster {
   FragmentChecker fragments_{world_, plan_, cluster_, commands_};
   VoteChecker votes_{world_, cluster_};
   BootChecker boots_{cluster_};
+  KnownDisksChecker known_disks_{plan_, cluster_};
   FlushChecker flushes_{cluster_};
   FreshnessChecker freshness_{world_, plan_, cluster_};
   FileCensus files_{world_, plan_, cluster_};

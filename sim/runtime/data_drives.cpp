@@ -34,7 +34,7 @@ DevicePtr DataDrives::make() {
 DevicePtr DataDrives::exchange(uint32_t bay, DevicePtr next) {
   // The device may come from another machine.
   if (next != nullptr) {
-    next->disk.set_call_observer([this, device = next.get()](const IoCall& call) {
+    next->disk.add_call_observer([this, device = next.get()](const IoCall& call) {
       if (observer_) observer_(*device, call);
     });
   }

@@ -407,7 +407,8 @@ Status SimDisk::truncate(Inode& inode, uint64_t size) {
 }
 
 Status SimDisk::fault(const IoCall& call) {
-  if (observer_) observer_(call);
+  for (const auto& observer : observers_)
+    observer(call);
   if (!fault_hook_) return {};
   Status status = fault_hook_(call);
   if (!status.ok()) {

@@ -91,9 +91,10 @@ class SimDisk {
   bool same_file(std::string_view a, std::string_view b) const;
 
   // `observer` sees each call before its effect.
-  void set_call_observer(std::function<void(const IoCall&)> observer) {
-    observer_ = std::move(observer);
+  void add_call_observer(std::function<void(const IoCall&)> observer) {
+    observers_.push_back(std::move(observer));
   }
+  void remove_call_observers() { observers_.clear(); }
 
   // -- Faults.
 
@@ -177,7 +178,7 @@ class SimDisk {
   Rng sync_rng_;
   FaultCounters& counters_;
   FaultHook fault_hook_;
-  std::function<void(const IoCall&)> observer_;
+  std::vector<std::function<void(const IoCall&)>> observers_;
   std::function<void(uint64_t)> full_hook_;
   uint32_t slowdown_ = 1;
   Instant stalled_until_{};

@@ -258,6 +258,9 @@ void SiteWorkload::compare() {
 
 // Keys expire and indexes are built meanwhile, so only a difference that stays counts.
 void SiteWorkload::compare_sites(SiteClient& client) {
+  // Each keeps its objects in a tier under its id, and an operator deletes those of a lost cluster.
+  if (pair_.cluster(0).registry().cluster_id == pair_.cluster(1).registry().cluster_id)
+    return pair_.verdict().safety("tier", "both sites have the same cluster id");
   std::string before;
   for (Instant since = world_.now();; client.pause(4s)) {
     const auto wanted = describe_site(client, roles_.primary);

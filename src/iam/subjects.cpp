@@ -215,10 +215,15 @@ Status delete_subject(Call& call) {
                                                    names_of(call.type).noun, subject.name, what)};
   }
   const std::string& name = subject.entity.name;
-  if (call.type == Type::kGroup) return call.change({shard::DeleteGroup{name}});
-  if (call.type == Type::kPolicy) return call.change({shard::DeletePolicy{name}});
-  if (call.type == Type::kProvider) return call.change({shard::DeleteProvider{name}});
-  return call.change({shard::DeleteUser{name}});
+  const auto remove = [&](shard::CheckedEntity checked) {
+    if (call.type == Type::kGroup) return call.change({shard::DeleteGroup{name, checked}});
+    if (call.type == Type::kPolicy) return call.change({shard::DeletePolicy{name, checked}});
+    if (call.type == Type::kProvider) return call.change({shard::DeleteProvider{name}});
+    return call.change({shard::DeleteUser{name, checked}});
+  };
+  // The shard checks again, since another request may add something meanwhile.
+  const Status removed = remove(subject.entity.version);
+  return removed.is(Code::kUnsupported) ? remove(std::nullopt) : removed;
 }
 
 Status untag_subject(Call& call) {

@@ -60,9 +60,10 @@ class Messages {
     batch_.clear();
     places_.clear();
     sent_ = 0;
-    for (size_t bytes = 0; read_ < delivery.changes.size() && bytes < kBatchBytes &&
-                           batch_.size() < work_.to->publisher->batch_size();
-         ++read_) {
+    const size_t limit = work_.c.runtime.buggify(
+        "remote.small_event_batches", work_.to->publisher->batch_size(), size_t{1}, size_t{1});
+    for (size_t bytes = 0;
+         read_ < delivery.changes.size() && bytes < kBatchBytes && batch_.size() < limit; ++read_) {
       const feed::Change& change = delivery.changes[read_];
       const auto rule = std::ranges::find_if(rules_, [&](const notify::Rule& each) {
         return each.webhook() == work_.to->record.name && each.matches(*change.event);

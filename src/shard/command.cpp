@@ -71,6 +71,7 @@ template <typename A>
 void fields(A& a, CreateBucket& v) {
   a(v.name, v.partitions, v.owner, v.most);
   a.added(1, v.of_namespace, kTransactions);
+  a.required(128, "first settings", v.settings, kFirstSettings);
 }
 template <typename A>
 void fields(A& a, ActivateBucket& v) {

@@ -100,6 +100,8 @@ inline constexpr uint32_t kDoubts = 25;        // rows for the changes that no v
 inline constexpr uint32_t kTierEtags = 25;
 inline constexpr uint32_t kStagedMoves = 25;      // to tiers, at a standby
 inline constexpr uint32_t kJoinedCreations = 25;  // of buckets: the reply says who came second
+inline constexpr uint32_t kFirstSettings = 25;    // of a bucket, in the command that creates it
+inline constexpr uint32_t kCheckedDeletes = 25;   // of users, groups and policies
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

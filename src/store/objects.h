@@ -44,6 +44,9 @@ struct CreateBucket {
   uint32_t partitions = 0;
   // Also kAlreadyExists if it only completes the creation that another request has begun.
   bool only_new = false;
+  // Items as Configure sets them; no request sees the bucket without them. kUnsupported: not all
+  // nodes can do that. kAlreadyExists: also if it completes a creation that has other settings.
+  shard::Pairs settings = {};
 };
 
 // kNotFound; kFailedPrecondition: not empty; kAborted: a concurrent change.

@@ -133,6 +133,35 @@ TEST(RequestsRig, OnlyOneOfTwoCreationsIsToldThatItCreated) {
   }
 }
 
+TEST(RequestsRig, NoWriteSeesABucketWithoutItsFirstSettings) {
+  for (int skip = 0; skip < 10; ++skip) {
+    const Schedule schedule = {"requests 2 1", "versions box",
+                               "begin 1 hold request " + std::to_string(skip) +
+                                   " PUT /box x-amz-bucket-object-lock-enabled:true",
+                               "ask 2 PUT /box/a x-amz-object-lock-legal-hold:ON -- x"};
+    // 400 says that the bucket has no object lock.
+    const std::multiset<int> statuses = statuses_of(schedule, "PUT");
+    EXPECT_EQ(statuses.size(), 2U);
+    EXPECT_FALSE(statuses.contains(400)) << skip;
+  }
+}
+
+TEST(RequestsRig, AUserIsNotDeletedWithWhatWasAddedMeanwhile) {
+  const std::string deny = R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny",)"
+                           R"("Action":"s3:GetObject","Resource":"*"}]})";
+  for (const std::string& addition :
+       {std::string("IAM CreateAccessKey&UserName=u"),
+        "IAM PutUserPolicy&UserName=u&PolicyName=i&PolicyDocument=" + deny}) {
+    for (int skip = 0; skip < 3; ++skip) {
+      const Schedule schedule = {
+          "requests 2 1", R"(ask 1 POST /v1/users -- {"name":"u"})",
+          "begin 1 hold request " + std::to_string(skip) + " IAM DeleteUser&UserName=u",
+          "ask 2 " + addition};
+      EXPECT_EQ(statuses_of(schedule, "IAM").count(200), 1U) << addition << skip;
+    }
+  }
+}
+
 TEST(RequestsRig, ACreationSucceedsIfAnotherRequestCompletesItAndDeletesTheBucket) {
   for (int skip = 0; skip < 8; ++skip) {
     const std::string begin = "begin 1 hold request " + std::to_string(skip) + " ";

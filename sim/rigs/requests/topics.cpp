@@ -91,7 +91,7 @@ Topic buckets() {
   return {{kCreateBucket, "versions box", "watch GET /", "watch GET /box?versioning",
            "watch GET /box?object-lock", "watch GET /box?encryption", "watch GET /box?tagging"},
           {kPut, kDelete, kVersioning,
-           {"PUT /box⟨| x-amz-bucket-object-lock-enabled:true⟩", false},
+           {"PUT /box⟨| x-amz-bucket-object-lock-enabled:true⟩"},
            {"PUT /box If-None-Match:*"},
            {"DELETE /box"},
            {"DELETE /box"},
@@ -186,7 +186,7 @@ Topic keys() {
             R"("expires":"⟨never|2100-01-01T00:00:00Z⟩"⟩})"},
            {"IAM UpdateAccessKey&UserName=u&AccessKeyId=KEY1&Status=⟨Active|Inactive⟩"},
            {"IAM DeleteAccessKey&UserName=u&AccessKeyId=KEY1"},
-           {"IAM DeleteUser&UserName=u", false}}};
+           {"IAM DeleteUser&UserName=u"}}};
 }
 
 Topic groups() {
@@ -206,7 +206,7 @@ Topic groups() {
            {"IAM ⟨AddUserToGroup|RemoveUserFromGroup⟩&UserName=u&GroupName=g"},
            {"IAM ⟨UpdateUser&UserName=u&NewUserName=v|UpdateUser&UserName=v&NewUserName=u|"
             "UpdateGroup&GroupName=g&NewGroupName=h|UpdateUser&UserName=u&NewPath=/⟨1|2⟩/⟩"},
-           {"IAM ⟨DeleteUser&UserName=u|DeleteGroup&GroupName=g⟩", false},
+           {"IAM ⟨DeleteUser&UserName=u|DeleteGroup&GroupName=g⟩"},
            {R"(IAM PutUserPolicy&UserName=u&PolicyName=⟨i|j⟩&PolicyDocument={"Version":"2012-10-17",)"
             R"("Statement":[{"Effect":"Deny","Action":"s3:GetObject","Resource":"*"}]})"},
            {"IAM DeleteUserPolicy&UserName=u&PolicyName=⟨i|j⟩"}}};

@@ -47,6 +47,7 @@ void RemoteServers::strike(Fault fault, Duration length) {
 
 Status RemoteServers::before_request() {
   if (has(Fault::kDown)) return Status(Code::kClosed);
+  if (has(Fault::kSlow)) return runtime_.sleep_for(rng_.duration_between(1s, kSlowestAnswer));
   if (strikes(Fault::kLossy, 6))
     return runtime_.sleep_for(rng_.duration_between(1ms, kSlowestAnswer));
   if (!has(Fault::kHang)) return {};
@@ -74,6 +75,11 @@ MockS3::Reply RemoteServers::answer_s3(MockS3::Request request) {
   if (strikes(Fault::kLossy, 6)) return MockS3::Reply::error(503, "SlowDown");
   if (writes && has(Fault::kRefuses) && !request.key.empty() && request.key.back() % 2 == 0)
     return MockS3::Reply::error(403, "AccessDenied");
+  if (request.bucket == kDistantBucket) {
+    runtime_.sleep_for(rng_.duration_between(20ms, 200ms)).ignore();
+    request.bucket = kCopiesBucket;
+    return distant.apply(request);
+  }
   if (request.bucket == kTierBucket && !request.body.empty() && request.method == "PUT" &&
       strikes(Fault::kGarbles, 2)) {
     ++request.body.front();

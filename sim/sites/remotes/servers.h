@@ -16,6 +16,8 @@
 
 namespace drumlin::sim {
 
+inline constexpr std::string_view kDistantBucket = "distant";
+
 class RemoteServers {
  public:
   static constexpr uint16_t kS3Port = 80;
@@ -36,6 +38,8 @@ class RemoteServers {
   void heal() { until_ = {}; }
 
   MockS3 s3;
+  // A second destination, under kDistantBucket. It is always slower, and so behind the first.
+  MockS3 distant;
   Broker kafka;
   Broker nats;
   // Called for each change of the copies, as a line for the log.
@@ -69,7 +73,7 @@ class RemoteServers {
   Runtime& runtime_;
   const std::string host_;
   Rng rng_;
-  std::array<Instant, 5> until_{};
+  std::array<Instant, 6> until_{};
   std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition
   std::map<std::string, NatsId> nats_ids_;             // by the head that has the id
 };

@@ -9,9 +9,8 @@
 #include "base/search.h"
 #include "base/text/text.h"
 #include "shard/consumers/types.h"
-#include "shard/large/codec.h"
 #include "shard/read_value.h"
-#include "shard/tiers/types.h"
+#include "sim/sites/remotes/tier_rows.h"
 #include "transfer/attributes.h"
 #include "xml/element.h"
 
@@ -75,21 +74,13 @@ void erase_all_versions(SiteClient& client, uint32_t site) {
   }
 }
 
-void each_relocation(const kv::View& view, const shard::Keys& keys,
-                     const std::function<void(const shard::Relocation&)>& visit) {
-  const auto look = [&](Reader /*key*/, const shard::Relocation& row) {
-    visit(row);
-    return Status();
-  };
-  // Damage from `rot` is reported by the next reader.
-  shard::each_row<shard::Relocation>(view, keys.remote(shard::Keys::RemoteRow::kRelocation), look)
-      .ignore();
-}
-
 }  // namespace
 
 RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
-    : pair_(pair), roles_(roles), servers_(pair.world()) {
+    : pair_(pair),
+      roles_(roles),
+      servers_(pair.world()),
+      has_two_destinations_(pair.world().stream("destinations").chance(1, 3)) {
   servers_.on_tier_delete = std::bind_front(&RemoteWorkload::judge_delete, this);
   servers_.on_copy_change = std::bind_front(&Cluster::log_event, &pair.cluster(0));
 }
@@ -117,11 +108,17 @@ void RemoteWorkload::prepare(SiteClient& client) {
     return xml_element(name, xml_text("Status", "Enabled"));
   };
   configure(mirrored + "?versioning", on("VersioningConfiguration"));
-  configure(mirrored + "?replication",
-            fmt::format("<ReplicationConfiguration><Rule><Status>Enabled</Status>{}{}<Destination>"
-                        "<Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
-                        "</ReplicationConfiguration>",
-                        on("DeleteReplication"), on("ExistingObjectReplication")));
+  const auto rule = [&](const std::string& remote, const std::string& options) {
+    return xml_element(
+        "Rule", xml_text("Status", "Enabled") + options + on("ExistingObjectReplication") +
+                    xml_element("Destination", xml_text("Bucket", "arn:aws:s3:::" + remote)));
+  };
+  std::string rules = rule("far", on("DeleteReplication"));
+  if (has_two_destinations_) {
+    add_remote(client, "farther", "bucket", R"("bucket":"distant","user":"u","secret":"s")");
+    rules += rule("farther", "");
+  }
+  configure(mirrored + "?replication", xml_element("ReplicationConfiguration", rules));
   std::string queues;
   for (const std::string broker : {"kafka", "nats"}) {
     queues += xml_element("QueueConfiguration", xml_text("Queue", "arn:aws:sqs:::" + broker) +
@@ -190,6 +187,7 @@ void RemoteWorkload::change(SiteClient& client) {
     }
     deleted_.insert(version.get("VersionId"));
     client.ask(site, "DELETE", target_of_version(version));
+    judge_parts();  // an older version may now be their only owner
   }
 }
 
@@ -201,10 +199,21 @@ void RemoteWorkload::read(SiteClient& client, uint32_t site) {
   if (!answer.ok()) return;
   pair_.verdict().evaluated("remotes");
   if (!is_whole(answer.body)) pair_.verdict().safety("tier", target + " has other bytes");
-  if (answer.header("x-amz-replication-status") == "COMPLETED" &&
-      !servers_.s3.ever_copied.contains(answer.body)) {
+  if (answer.header("x-amz-replication-status") == "COMPLETED" && !was_copied(answer.body))
     pair_.verdict().safety("replication", target + " is COMPLETED, but was never copied");
-  }
+}
+
+bool RemoteWorkload::was_copied(const std::string& bytes) const {
+  return servers_.s3.ever_copied.contains(bytes) &&
+         (!has_two_destinations_ || servers_.distant.ever_copied.contains(bytes));
+}
+
+void RemoteWorkload::judge_parts() const {
+  pair_.each_shard(roles_.primary, [this](const kv::View& view, const shard::Keys& keys) {
+    pair_.verdict().evaluated("remotes");
+    const std::string left = part_left_behind(view, keys);
+    if (!left.empty()) pair_.verdict().safety("tier", left);
+  });
 }
 
 // The node has just read that the object is retired.
@@ -300,7 +309,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
     }
   }
   for (const auto& [id, write] : acknowledged_) {
-    if (!was_promoted_ && !deleted_.contains(id) && !servers_.s3.ever_copied.contains(write.bytes))
+    if (!was_promoted_ && !deleted_.contains(id) && !was_copied(write.bytes))
       pair_.verdict().safety("replication",
                              fmt::format("{} of {} was never copied", id, write.key));
   }
@@ -332,6 +341,7 @@ void RemoteWorkload::judge_events(std::string_view name,
 void RemoteWorkload::judge(SiteClient& client) {
   await_deliveries(client);
   judge_copies(client);
+  judge_parts();
   if (was_promoted_) return;
   judge_events("Kafka", servers_.kafka);
   judge_events("NATS", servers_.nats);

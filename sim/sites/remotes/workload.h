@@ -55,6 +55,8 @@ class RemoteWorkload {
                   std::string_view more) const;
   std::string key_in_use(Rng& rng) const;
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
+  bool was_copied(const std::string& bytes) const;
+  void judge_parts() const;
   bool awaits_recheck() const;
   void await_deliveries(SiteClient& client) const;
   bool may_be_forgotten(const MockS3::Version& copy) const;
@@ -65,6 +67,7 @@ class RemoteWorkload {
   SitePair& pair_;
   const SiteRoles& roles_;
   RemoteServers servers_;
+  const bool has_two_destinations_;
   uint64_t writes_ = 0;
   std::map<std::string, Write> acknowledged_;     // in "mirrored", by version id
   std::set<std::string> used_keys_;               // of that bucket

@@ -215,22 +215,32 @@ backup::Node AppendWorkload::node_for(Client& client) {
 
 bool AppendWorkload::save(Client& client) {
   backup::Node node = node_for(client);
-  MemoryMedium medium(files_, [&] { return !settled_ && client.rng.chance(1, 20); });
+  // A prune may run beside a backup, so one comes between some of its accesses.
+  MemoryMedium medium(files_, [&] {
+    if (has_cut_ && client.rng.chance(1, 4)) prune(client);
+    return !settled_ && client.rng.chance(1, 20);
+  });
   const Status saved =
       backup::save(node, medium, {.only = {std::string(kAppendBucket)}, .pack_bytes = kSmallPacks})
           .status();
   report("a backup", saved.ok() || is_transient(saved) ? "" : saved.to_string());
+  has_cut_ = has_cut_ || saved.ok();
   return saved.ok();
+}
+
+void AppendWorkload::prune(Client& client) {
+  if (std::exchange(pruning_, true)) return;
+  MemoryMedium medium(files_, [] { return false; });
+  const auto pruned = backup::prune(client.runtime, medium, {.pack_bytes = kSmallPacks});
+  report("a prune", pruned.ok() ? "" : pruned.status().to_string());
+  pruning_ = false;
 }
 
 void AppendWorkload::restore(Client& client) {
   while (!save(client))
     (void)client.runtime.sleep_for(kPause);
   MemoryMedium medium(files_, [] { return false; });
-  if (client.rng.chance(1, 2)) {
-    const auto pruned = backup::prune(client.runtime, medium, {.pack_bytes = kSmallPacks});
-    report("a prune", pruned.ok() ? "" : pruned.status().to_string());
-  }
+  if (client.rng.chance(1, 2)) prune(client);
   backup::Node node = node_for(client);
   const backup::RestoreOptions options{
       .only = {{std::string(kAppendBucket), std::string(kRestoredAppends)}}, .versions_at_once = 1};

@@ -48,6 +48,7 @@ class AppendWorkload final : public Workload {
   void settle(Client& client);
   backup::Node node_for(Client& client);
   bool save(Client& client);
+  void prune(Client& client);
   void restore(Client& client);
   void report(const std::string& what, const std::string& wrong);
 
@@ -62,6 +63,8 @@ class AppendWorkload final : public Workload {
   uint32_t appending_ = 0;  // clients
   bool opened_ = false;
   bool settled_ = false;
+  bool has_cut_ = false;
+  bool pruning_ = false;
 };
 
 }  // namespace drumlin::sim

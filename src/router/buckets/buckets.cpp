@@ -77,6 +77,13 @@ Status begun_change(const Status& ended) {
   return claims_nothing ? Status(Code::kOutcomeUnknown, ended.message()) : ended;
 }
 
+// A quota does not count, since a bucket gets it from a deleted one of its name.
+bool has_only(const BucketRecord& bucket, const shard::Pairs& settings) {
+  shard::Pairs own = bucket.configuration;
+  std::erase_if(own, [](const auto& item) { return item.first == shard::kQuotaItem; });
+  return own == settings;
+}
+
 Status no_such_bucket(std::string_view name) {
   return {Code::kNotFound, "no bucket \"" + std::string(name) + "\""};
 }
@@ -298,8 +305,8 @@ Result<std::vector<store::NarrowBucket>> Buckets::find_narrow(Instant deadline) 
   return out;
 }
 
-Status Buckets::create(std::string_view name, const Call& call, uint32_t partitions,
-                       bool only_new) {
+Status Buckets::create(std::string_view name, const Call& call, uint32_t partitions, bool only_new,
+                       const shard::Pairs& settings) {
   DRUMLIN_TRY(auth::authorize(call.access, {name}));
   const uint32_t shards = shards_.shards();
   if (partitions > shards) {
@@ -311,7 +318,7 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
   DRUMLIN_ASSIGN(const Reply reply,
                  catalogue(command_of(shard::CreateBucket{
                                std::string(name), partitions, call.access.who.user,
-                               settings_.buckets_per_user, shard::is_namespace(name)}),
+                               settings_.buckets_per_user, shard::is_namespace(name), settings}),
                            call.deadline));
   if (reply.code == Code::kPermissionDenied) {
     return reply.bucket ? bucket_of_another()
@@ -332,8 +339,10 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
   DRUMLIN_TRY(status_of(reply));
   DRUMLIN_CHECK(reply.bucket.has_value());
   DRUMLIN_TRY(begun_change(finish_create(*reply.bucket, call.deadline)));
-  return only_new && reply.detail == shard::Detail::kConflict ? Status(Code::kAlreadyExists)
-                                                              : Status();
+  const bool came_second = reply.detail == shard::Detail::kConflict;
+  return came_second && (only_new || !has_only(*reply.bucket, settings))
+             ? Status(Code::kAlreadyExists)
+             : Status();
 }
 
 Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
@@ -356,8 +365,11 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
   // Only an active bucket can be deleted, so another driver has completed this creation.
   if (active.code == Code::kAborted) return {};
   DRUMLIN_TRY(status_of(active));
-  if (active.bucket) remember(*active.bucket);
-  return {};
+  if (!active.bucket) return {};
+  remember(*active.bucket);
+  const bool has_first_settings_to_send = bucket.versioning() != shard::Versioning::kNever &&
+                                          active.bucket->state == BucketState::kReopening;
+  return has_first_settings_to_send ? finish_reopen(*active.bucket, deadline) : Status();
 }
 
 // Clients empty a bucket and delete it at once, so a destination that works gets a little time.

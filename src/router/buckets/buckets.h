@@ -44,7 +44,7 @@ class Buckets {
 
   // As the requests of store/objects.h. All yield.
   Status create(std::string_view name, const store::Call& call, uint32_t partitions = 0,
-                bool only_new = false);
+                bool only_new = false, const shard::Pairs& settings = {});
   Status remove(std::string_view name, const store::Call& call);
   Result<shard::BucketRecord> get(std::string_view name, Instant deadline);
   Result<shard::BucketRecord> configure(const store::Configure& request, const store::Call& call);

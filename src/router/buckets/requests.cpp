@@ -25,7 +25,8 @@ Result<Done> BucketRequests::on(store::CheckBucket& request, const Call& call) {
 }
 
 Result<Done> BucketRequests::on(store::CreateBucket& request, const Call& call) {
-  DRUMLIN_TRY(buckets_.create(request.bucket, call, request.partitions, request.only_new));
+  DRUMLIN_TRY(buckets_.create(request.bucket, call, request.partitions, request.only_new,
+                              request.settings));
   return Done{};
 }
 

@@ -111,7 +111,10 @@ Outcome<Response> create_with(const Context& context, const Request& request,
                               const shard::Pairs& settings, bool is_retry = false) {
   const std::string& name = request.target.bucket;
   const bool only_new = request.head.headers.has("If-None-Match");
-  const Status status = context.ask(store::CreateBucket{name, 0, only_new}).status();
+  Status status = context.ask(store::CreateBucket{name, 0, only_new, settings}).status();
+  // Below the level kFirstSettings they follow one by one.
+  const bool in_steps = status.is(Code::kUnsupported) && !settings.empty();
+  if (in_steps) status = context.ask(store::CreateBucket{name, 0, only_new}).status();
   if (status.is(Code::kAlreadyExists)) {
     if (context.settings.region != kClassicRegion || only_new)
       return Error(ErrorCode::kBucketAlreadyOwnedByYou).with("BucketName", name);
@@ -125,6 +128,7 @@ Outcome<Response> create_with(const Context& context, const Request& request,
   }
   if (status.is(Code::kTooLarge)) return ErrorCode::kTooManyBuckets;
   if (!status.ok()) return from_store(status);
+  if (!in_steps) return created(name);
   for (const auto& [item, value] : settings) {
     const auto set = context.ask(store::Configure{name, item, value});
     if (!set.ok()) return bucket_error(after_creation(set.status()), name);

@@ -105,6 +105,7 @@ Result<Reply> apply(Context& c, const CreateBucket& create) {
   made.state = BucketState::kCreating;
   made.created = c.date();
   made.owner = create.owner;
+  made.configuration = create.settings;
   DRUMLIN_TRY(take_kept_quota(c, made));
   write_record(c, made);
   return with(Code::kOk, made);
@@ -115,6 +116,10 @@ Result<Reply> apply(Context& c, const ActivateBucket& activate) {
   if (!same_incarnation(found, activate.incarnation)) return with(Code::kAborted, found);
   if (found->state == BucketState::kCreating) {
     found->state = BucketState::kActive;
+    if (found->versioning() != Versioning::kNever) {
+      found->state = BucketState::kReopening;
+      found->epoch = std::max(found->epoch + 1, first_unused(c));
+    }
     write_record(c, *found);
     add_bucket_change(c, Change::What::kBucketCreated, *found);
   }

@@ -106,7 +106,11 @@ Result<Reply> apply(Context& c, const DeleteUser& remove) {
                                                      *bucket + "\": delete its buckets first");
   }
   TableChange change(c, tenant_of_name(user->name));
-  DRUMLIN_TRY(remove_entity(c, EntityKind::kUser, user->name, change).status());
+  const bool has_dependents =
+      !user->keys.empty() || !user->policies.empty() || !user->groups.empty();
+  DRUMLIN_ASSIGN(const Reply deleted, delete_entity(c, EntityKind::kUser, user->name,
+                                                    remove.checked, has_dependents, change));
+  if (deleted.code != Code::kOk) return deleted;
   change.remove(*user);
   if (c.state.level >= kUsersJournal && is_role_name(user->name))
     DRUMLIN_TRY(mark_deleted_role(c, user->name, change));

@@ -70,5 +70,9 @@ Result<Reply> set_group_state(Context& c, const std::string& name, UserState sta
 // Removes the entity, if there is one, and returns it.
 Result<std::optional<EntityRecord>> remove_entity(const Context& c, EntityKind kind,
                                                   std::string_view name, TableChange& change);
+// The same for a deletion. The reply is a refusal if that is `checked`, and the entity has changed
+// or its subject `has_dependents`.
+Result<Reply> delete_entity(const Context& c, EntityKind kind, const std::string& name,
+                            CheckedEntity checked, bool has_dependents, TableChange& change);
 
 }  // namespace drumlin::shard

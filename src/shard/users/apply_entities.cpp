@@ -54,6 +54,19 @@ Result<std::optional<EntityRecord>> remove_entity(const Context& c, EntityKind k
   return stored;
 }
 
+Result<Reply> delete_entity(const Context& c, EntityKind kind, const std::string& name,
+                            CheckedEntity checked, bool has_dependents, TableChange& change) {
+  DRUMLIN_ASSIGN(const auto stored, remove_entity(c, kind, name, change));
+  if (!checked) return Reply();
+  if (has_dependents) {
+    return refused_as(Code::kFailedPrecondition,
+                      "\"" + name + "\" has keys, policies or memberships: remove them first");
+  }
+  if (*checked != (stored ? stored->version : 0))
+    return refused_as(Code::kAborted, "\"" + name + "\" has been changed meanwhile: try again");
+  return Reply();
+}
+
 Result<Reply> apply(Context& c, const PutEntity& put) {
   EntityRecord entity = put.entity;
   const std::string quoted = "\"" + entity.name + "\"";

@@ -128,9 +128,10 @@ Result<Reply> apply(Context& c, const DeletePolicy& remove) {
         "policy \"" + remove.policy + "\" is attached to " + holder + ": detach it first");
   }
   TableChange change(c, tenant_of_name(remove.policy));
-  DRUMLIN_TRY(remove_entity(c, EntityKind::kPolicy, remove.policy, change).status());
   change.remove(*policy);
-  return change.commit();
+  return commit_if(delete_entity(c, EntityKind::kPolicy, remove.policy, remove.checked,
+                                 /*has_dependents=*/false, change),
+                   change);
 }
 
 Result<Reply> add_group(const Context& c, const CreateGroup& create, TableChange& change) {
@@ -163,9 +164,10 @@ Result<Reply> apply(Context& c, const DeleteGroup& remove) {
                                                      "\": remove its members first");
   }
   TableChange change(c, tenant_of_name(remove.group));
-  DRUMLIN_TRY(remove_entity(c, EntityKind::kGroup, remove.group, change).status());
   change.remove(*group);
-  return change.commit();
+  return commit_if(delete_entity(c, EntityKind::kGroup, remove.group, remove.checked,
+                                 !group->policies.empty(), change),
+                   change);
 }
 
 Result<Reply> set_group_state(Context& c, const std::string& name, UserState state) {

@@ -143,6 +143,7 @@ void fields(A& a, CreateUser& v) {
 template <typename A>
 void fields(A& a, DeleteUser& v) {
   a(v.user);
+  a.required(128, "checked entity", v.checked, kCheckedDeletes);
 }
 template <typename A>
 void fields(A& a, SetUserState& v) {
@@ -220,6 +221,7 @@ void fields(A& a, PutPolicy& v) {
 template <typename A>
 void fields(A& a, DeletePolicy& v) {
   a(v.policy);
+  a.required(128, "checked entity", v.checked, kCheckedDeletes);
 }
 template <typename A>
 void fields(A& a, CreateGroup& v) {
@@ -229,6 +231,7 @@ void fields(A& a, CreateGroup& v) {
 template <typename A>
 void fields(A& a, DeleteGroup& v) {
   a(v.group);
+  a.required(128, "checked entity", v.checked, kCheckedDeletes);
 }
 template <typename A>
 void fields(A& a, AttachPolicy& v) {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,11 @@ struct EntityRecord {
   std::vector<EntityItem> items = {};
   bool operator==(const EntityRecord&) const = default;
 };
+
+// Makes a deletion conditional. It is the version of the entity that the sender has checked, 0 for
+// none: kAborted if that has changed. kFailedPrecondition if the user or group has keys, policies
+// or memberships. Needs the level kCheckedDeletes.
+using CheckedEntity = std::optional<uint64_t>;
 
 // Commands.
 struct PutEntity {

@@ -12,6 +12,7 @@
 
 #include "base/time.h"
 #include "shard/features.h"
+#include "shard/users/entities.h"
 
 namespace drumlin::shard {
 
@@ -49,6 +50,7 @@ struct DeletePolicy {
   static constexpr Locking kLocks = Locking::kNone;
   static constexpr uint32_t kLevel = kUserPolicies;
   std::string policy;  // kFailedPrecondition: it is attached
+  CheckedEntity checked = {};
 };
 struct CreateGroup {
   static constexpr bool kGrows = true;
@@ -62,6 +64,7 @@ struct DeleteGroup {
   static constexpr Locking kLocks = Locking::kNone;
   static constexpr uint32_t kLevel = kUserPolicies;
   std::string group;  // kFailedPrecondition: it has members
+  CheckedEntity checked = {};
 };
 // Idempotent, as is JoinGroup.
 struct AttachPolicy {

@@ -54,6 +54,7 @@ struct DeleteUser {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
   std::string user;  // with its keys. kNotFound; kFailedPrecondition: it owns a bucket
+  CheckedEntity checked = {};
 };
 struct SetUserState {
   static constexpr bool kGrows = false;
