@@ -277,6 +277,10 @@ void draw_drives_and_coding(Rng rng, const Scenario& scenario, Plan& plan) {
   CapacityDrawer(rng, scenario, plan).draw_without_faults();
 }
 
+bool loses_files(const Plan& plan) {
+  return (nodes_with(plan, destroys_files) | nodes_with(plan, hides_files)) != 0;
+}
+
 bool capacity_within_budget(const Plan& plan) {
   if (!plan.uses_capacity()) return true;
   if (plan.kv == KvEngine::kMemory) return false;

@@ -17,4 +17,7 @@ void draw_drives_and_coding(Rng rng, const Scenario& scenario, Plan& plan);
 // cluster with coded bodies.
 bool capacity_within_budget(const Plan& plan);
 
+// Whether a fault destroys body files, or hides them for a while.
+bool loses_files(const Plan& plan);
+
 }  // namespace drumlin::sim

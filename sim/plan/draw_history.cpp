@@ -11,9 +11,9 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr uint32_t kHistoryPercent = 8;
+constexpr uint32_t kHistoryPercent = 10;
 // Of these. Before named disks, recovery depends on far more cases.
-constexpr uint32_t kOlderHistoryPercent = 40;
+constexpr uint32_t kOlderHistoryPercent = 50;
 constexpr uint32_t kLastHistoryNode = 12;
 
 // A history is a few incidents. In each, disks are lost and the operator reacts. The rest aims at

@@ -308,7 +308,7 @@ struct Allowed {
   bool memory = true;  // a key-value store in memory, which cannot take large bodies
 };
 
-Plan draw_cluster(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) {
+Plan draw_once(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) {
   Plan plan;
   plan.seed = seed;
   const bool has_history = choose_history(root.stream("has history"), asked);
@@ -400,6 +400,17 @@ Plan draw_cluster(uint64_t seed, const Rng& root, Scenario asked, Allowed allowe
     plan.older_levels = root.stream("older levels").below(100) < scenario.older_levels ? 1 : 0;
   if (has_history) draw_history(root.stream("history"), scenario, plan);
   return plan;
+}
+
+// The budget confines the loss of files to one node, which is needless where the oracle can judge.
+Plan draw_cluster(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) {
+  Plan plan = draw_once(seed, root, asked, allowed);
+  if (plan.oracle != 0 || asked.oracle != Scenario::kDrawn || !wants(asked, "lose_node") ||
+      !loses_files(plan) || !oracle_sees_all(plan)) {
+    return plan;
+  }
+  asked.oracle = 100;
+  return draw_once(seed, root, asked, allowed);
 }
 
 }  // namespace

@@ -21,16 +21,16 @@ namespace {
 struct Use {
   const Rig* rig;
   std::string_view subject;  // in failure classes and counts
-  uint32_t every;            // one schedule per this many of Raft, as this rig is slower
+  uint32_t percent;          // of Plan::schedules, by its yield: see decision 0106
 };
 const std::array<Use, 7> kUses = {{
-    {&raft::sim::kRig, "consensus", 1},
+    {&raft::sim::kRig, "consensus", 150},
     {&kPermitsRig, "permits", 10},
-    {&kLogRig, "log", 4},
-    {&kBodiesRig, "bodies", 4},
-    {&kTransactionsRig, "transactions", 1},
-    {&kRoutersRig, "routers", 2},
-    {&kRequestsRig, "requests", 4},
+    {&kLogRig, "log", 50},
+    {&kBodiesRig, "bodies", 50},
+    {&kTransactionsRig, "transactions", 100},
+    {&kRoutersRig, "routers", 60},
+    {&kRequestsRig, "requests", 25},
 }};
 
 Report report_of(const Plan& plan, std::string_view rig, std::string_view subject,
@@ -125,7 +125,8 @@ Report play_schedules(const Plan& plan, const RunOptions& options) {
   }
   if (failure && options.run_observer != nullptr) options.run_observer->on_violation();
   for (const Use& use : kUses) {
-    if (!failure) failure = play_drawn(plan, use, plan.schedules / use.every, {}, totals);
+    const uint64_t count = uint64_t{plan.schedules} * use.percent / 100;
+    if (!failure) failure = play_drawn(plan, use, count, {}, totals);
   }
   return failure.value_or(std::move(totals));
 }

@@ -61,7 +61,7 @@ def measure(planter: Planter, patches: Sequence[pathlib.Path], budget_s: float, 
     alive = dict(zip(simulator.sites, patches, strict=True))
     for step in range(1, _ROUNDS + 1):
         so_far_s = budget_s * step / _ROUNDS
-        seeds = mutant_score.clean_pass(simulator, journal, so_far_s) if alive else []
+        seeds = mutant_score.clean_pass(simulator, journal, so_far_s, jobs) if alive else []
         for site, found in mutant_score.try_all(simulator, journal, list(alive), seeds, so_far_s, jobs):
             if found.verdict != mutant_score.SURVIVES or step == _ROUNDS:
                 result = mutant_score.judged(found, budget_s, {})

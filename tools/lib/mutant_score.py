@@ -23,6 +23,7 @@ from mutant_sites import Site
 
 DIES, SURVIVES, EQUIVALENT, UNBUILDABLE = "dies", "SURVIVES", "equivalent", "DOES NOT BUILD"
 _LABELLERS = ("model", "person")
+_SEEDS_AHEAD = 4
 
 
 class Simulator(Protocol):
@@ -99,18 +100,31 @@ class Journal:
             self._load(line.encode())
 
 
-def clean_pass(simulator: Simulator, journal: Journal, budget_s: float) -> list[CleanSeed]:
+def _clean_seed(simulator: Simulator, seed: int) -> CleanSeed:
+    run, reached, differed = simulator.run_clean(seed)
+    if run.outcome == "fail":
+        raise Failure("CLEAN RUN FAILS", f"seed {seed} without a mutant: {run.failure}: {run.detail}")
+    if seed == 1 and run.trace_hash != simulator.run_original(seed).trace_hash:
+        raise Failure("CLEAN RUN DIFFERS", "seed 1 has another trace_hash with the switches than without")
+    return CleanSeed(seed, round(run.cpu_s, 3), run.trace_hash, frozenset(reached), frozenset(differed))
+
+
+def clean_pass(simulator: Simulator, journal: Journal, budget_s: float, jobs: int = 1) -> list[CleanSeed]:
+    """Each further job runs a few seeds ahead."""
     seeds: list[CleanSeed] = []
-    while sum(clean.cpu_s for clean in seeds) < budget_s:
-        seed = len(seeds) + 1
-        if seed not in journal.clean:
-            run, reached, differed = simulator.run_clean(seed)
-            if run.outcome == "fail":
-                raise Failure("CLEAN RUN FAILS", f"seed {seed} without a mutant: {run.failure}: {run.detail}")
-            if seed == 1 and run.trace_hash != simulator.run_original(seed).trace_hash:
-                raise Failure("CLEAN RUN DIFFERS", "seed 1 has another trace_hash with the switches than without")
-            journal.add(CleanSeed(seed, round(run.cpu_s, 3), run.trace_hash, frozenset(reached), frozenset(differed)))
-        seeds.append(journal.clean[seed])
+    running: dict[int, concurrent.futures.Future[CleanSeed]] = {}
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        try:
+            while sum(clean.cpu_s for clean in seeds) < budget_s:
+                seed = len(seeds) + 1
+                if seed not in journal.clean:
+                    for later in range(seed, seed + 1 + _SEEDS_AHEAD * (jobs - 1)):
+                        if later not in running:
+                            running[later] = pool.submit(_clean_seed, simulator, later)
+                    journal.add(running[seed].result())
+                seeds.append(journal.clean[seed])
+        finally:
+            pool.shutdown(cancel_futures=True)
     return seeds
 
 
