@@ -146,6 +146,22 @@ TEST(RequestsRig, NoWriteSeesABucketWithoutItsFirstSettings) {
   }
 }
 
+TEST(RequestsRig, ACreationIsNotDeniedIfTheNamePassesToAnotherUser) {
+  for (int skip = 0; skip < 4; ++skip) {
+    Schedule schedule = {"requests 2 1"};
+    for (const std::string name : {"ALICE", "BOB"}) {
+      schedule.push_back(R"(ask 1 POST /v1/users -- {"name":")" + name + R"("})");
+      schedule.push_back("ask 1 POST /v1/users/" + name + R"(/keys -- {"access_key":")" + name +
+                         R"(","secret_key":"the-first-secret"})");
+    }
+    schedule.insert(schedule.end(),
+                    {"ask 1 PUT /box As:ALICE",
+                     "begin 1 hold reply " + std::to_string(skip) + " PUT /box As:ALICE",
+                     "ask 2 DELETE /box As:ALICE", "ask 2 PUT /box As:BOB"});
+    EXPECT_FALSE(statuses_of(schedule, "PUT").contains(403)) << skip;
+  }
+}
+
 TEST(RequestsRig, AUserIsNotDeletedWithWhatWasAddedMeanwhile) {
   const std::string deny = R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny",)"
                            R"("Action":"s3:GetObject","Resource":"*"}]})";

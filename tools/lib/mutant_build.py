@@ -62,7 +62,7 @@ class Build:
     def __init__(self, root: pathlib.Path, folder: pathlib.Path, scratch: pathlib.Path, timed: bool,
                  target: str = SIMULATOR) -> None:
         self.root, self.folder, self.scratch = root, folder, scratch
-        self._flags = ["-w"] if timed else ["-w", "-O1", "-g0"]
+        self._timed = timed
         program = f"bin/{target}"
         self.program = folder / program
         self.kept = folder / "mutants"  # what later runs use again
@@ -88,8 +88,11 @@ class Build:
         room = "/".join(path.split("/")[:3 if path.startswith(("src/bodies/", "src/kv/")) else 2]) + "/"
         return [unit for unit in self.units if any(source.startswith(room) for source in unit.sources)]
 
-    def compile(self, unit: Unit, changed: Mapping[str, str], prelude: str = "") -> pathlib.Path:
-        """`changed`: path -> the text that replaces the file. Equal requests are compiled once."""
+    def compile(self, unit: Unit, changed: Mapping[str, str], prelude: str = "", busy: bool = False) -> pathlib.Path:
+        """`changed`: path -> the text that replaces the file. Equal requests are compiled once.
+
+        `busy`: the code will run for longer than it compiles, so it is fully optimized.
+        """
         changed = {path: text for path, text in changed.items() if path in unit.sources or path.endswith(".h")}
         key = hashlib.sha256(json.dumps([unit.sources, changed, prelude], sort_keys=True).encode()).hexdigest()[:16]
         # The compiler cache recognises a source only at the same path.
@@ -104,7 +107,7 @@ class Build:
             words = _with_value(unit.command, {"-o": target, "-MF": target.with_suffix(".d"),
                                                "-c": folder / "unit.cpp"})
             words.insert(next(i for i, word in enumerate(words) if word.startswith("-I")), f"-I{folder / 'src'}")
-            self._run([*words, *self._flags])
+            self._run([*words, "-w", *([] if self._timed or busy else ["-O1", "-g0"])])
         return target
 
     def link(self, objects: Sequence[pathlib.Path], target: pathlib.Path) -> pathlib.Path:

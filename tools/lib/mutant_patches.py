@@ -19,6 +19,7 @@ from mutant_build import Build, Failure, Unit
 
 # Compiling a batch's patched files apart from the rest pays from this many patches on.
 _PATCHES_TO_SPLIT = 3
+_MANY_PATCHES = 100  # their runs take longer than the compilation
 _SLOTS = 20_000  # the line numbers of their blocks must fit into 31 bits
 
 
@@ -117,7 +118,7 @@ class Switchboard:
             schemata = {path: mutant_blocks.schema(mutant_sites.read(self._build.root / path), changes)
                         for path, changes in by_path.items()}
             try:
-                return self._build.compile(unit, schemata, mutant_sites.switch())
+                return self._build.compile(unit, schemata, mutant_sites.switch(), len(self._changes) > _MANY_PATCHES)
             except Failure as failure:
                 present = {slot for changes in by_path.values() for slot in changes}
                 if not present:

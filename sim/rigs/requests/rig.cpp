@@ -209,6 +209,11 @@ void Play::judge(const Episode& episode, bool compares) {
     unheld = unheld || request.body.find("<Status>OFF<") != std::string::npos;
   }
   require(before.broken_lock(*state_, bypassed, unheld));
+  const auto& [first, answer] = episode.requests.front();
+  if (episode.requests.size() == 1 && first.method == "DELETE" && answer.status == 204 &&
+      watched_.buckets == std::vector{first.target.substr(1)}) {
+    require(before.has_versions() ? "a bucket with versions is deleted" : "");
+  }
   if (all_refused) {
     const std::string difference = state_->difference_from(before);
     require(difference.empty() ? "" : "after a refusal, the state has " + difference);

@@ -25,6 +25,8 @@ class State {
   // in `later`, and else an empty string. Set `bypassed` if a request in between has bypassed
   // GOVERNANCE, and `unheld` if one has lifted a legal hold.
   std::string broken_lock(const State& later, bool bypassed, bool unheld) const;
+  // Delete markers count too.
+  bool has_versions() const { return !versions_.empty(); }
   // The text with versions in place of $0 to $9.
   std::string with_versions(std::string_view text) const;
 

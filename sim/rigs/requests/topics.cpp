@@ -56,6 +56,7 @@ Topic versions() {
            "versions box", "watch GET /box/a", "watch GET /box?list-type=2"},
           {kPut, kPutIf, kDelete, kRename, kCopyOntoItself, kTransact, kDeleteBoth, kVersioning,
            kTagVersion, kGet,
+           {"DELETE /box⟨/a|⟩"},
            {"DELETE /box/⟨a|a|b⟩?versionId=⟨$0|$1|$2|null⟩"},
            {"DELETE /box/a?versionId=$0⟨| If-Match:\"9dd4e461268c8034f5c8564e155c67a6\"⟩"},
            {"PUT /box/⟨a|b⟩ x-amz-copy-source:/box/a?versionId=$⟨0|1⟩", false},
