@@ -50,6 +50,8 @@ class MemoryStore final : public store::Store {
                                                        : Code::kFailedPrecondition);
     }
     if (buckets_.size() >= most_buckets) return Status(Code::kTooLarge);
+    // As below the level kFirstSettings. The rig of requests tests the other way.
+    if (!request.settings.empty()) return Status(Code::kUnsupported);
     shard::BucketRecord& record = buckets_[request.bucket].record;
     record.name = request.bucket;
     record.created = clock_.wall();

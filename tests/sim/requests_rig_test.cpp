@@ -166,11 +166,12 @@ TEST(RequestsRig, AUserIsNotDeletedWithWhatWasAddedMeanwhile) {
   const std::string deny = R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny",)"
                            R"("Action":"s3:GetObject","Resource":"*"}]})";
   for (const std::string& addition :
-       {std::string("IAM CreateAccessKey&UserName=u"),
+       {std::string("IAM AddUserToGroup&UserName=u&GroupName=g"),
         "IAM PutUserPolicy&UserName=u&PolicyName=i&PolicyDocument=" + deny}) {
     for (int skip = 0; skip < 3; ++skip) {
       const Schedule schedule = {
           "requests 2 1", R"(ask 1 POST /v1/users -- {"name":"u"})",
+          R"(ask 1 POST /v1/groups -- {"name":"g"})",
           "begin 1 hold request " + std::to_string(skip) + " IAM DeleteUser&UserName=u",
           "ask 2 " + addition};
       EXPECT_EQ(statuses_of(schedule, "IAM").count(200), 1U) << addition << skip;

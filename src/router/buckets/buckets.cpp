@@ -347,11 +347,11 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
 
 Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
-                   return take_step(
-                       shard,
-                       command_of(shard::InstallRow{bucket.name, bucket.incarnation, bucket.epoch,
-                                                    shard::is_namespace(bucket.name)}),
-                       deadline);
+                   return take_step(shard,
+                                    command_of(shard::InstallRow{
+                                        bucket.name, bucket.incarnation, bucket.epoch,
+                                        shard::is_namespace(bucket.name), bucket.versioning()}),
+                                    deadline);
                  }));
   for (const Reply& row : rows) {
     // The row is newer: another driver has already activated this incarnation, and perhaps deleted
