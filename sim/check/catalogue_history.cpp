@@ -146,12 +146,7 @@ void CatalogueHistory::apply_to_buckets(Instant now, LogIndex index,
       made.settings.emplace(item, BucketSnapshot::Setting{value, made.epoch, now});
     states.set(now, std::move(made));
   } else if (const auto* activate = get_if<shard::ActivateBucket>(&payload)) {
-    BucketSnapshot next = buckets_[activate->name].latest();
-    if (next.phase != BucketState::kCreating) return;
-    const bool has_versioning = next.settings.contains(std::string(shard::kVersioningItem));
-    next.phase = has_versioning ? BucketState::kReopening : BucketState::kActive;
-    if (has_versioning) ++next.epoch;
-    buckets_[activate->name].set(now, std::move(next));
+    move(activate->name, BucketState::kCreating, BucketState::kActive);
   } else if (const auto* owned = get_if<shard::BeginOwnedDelete>(&payload)) {
     move(owned->name, BucketState::kActive, BucketState::kDeleting);
   } else if (const auto* begin = get_if<shard::BeginDelete>(&payload)) {

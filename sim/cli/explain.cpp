@@ -5,6 +5,7 @@
 #include <fstream>
 #include <optional>
 
+#include "sim/cli/failed_schedule.h"
 #include "sim/explain/page.h"
 
 namespace drumlin::sim {
@@ -22,12 +23,17 @@ int explain(const Plan& plan, const std::string& replay, const std::string& out,
   Children children(limits);
   children.start(plan.seed, replay, [&] {
     std::optional<Recorder> recorder;
+    Plan shown = plan;
     const auto record = [&](uint32_t site) {
-      return run(plan, {.run_observer = &recorder.emplace(plan, site), .observed_site = site});
+      return run(shown, {.run_observer = &recorder.emplace(shown, site), .observed_site = site});
     };
-    const Report report = record(0);
+    Report report = record(0);
+    if (!report.schedule.empty() && report.schedule != plan.schedule) {
+      shown = plan_of_schedule(plan.seed, report.rig, report.schedule);
+      report = record(0);
+    }
     // A page shows one cluster: the one that the violation names.
-    if (!plan.standby.empty() && report.detail.find("site 1") < report.detail.find("site 0"))
+    if (!shown.standby.empty() && report.detail.find("site 1") < report.detail.find("site 0"))
       record(1);
     file << page_of(*recorder, report, replay);
     std::error_code ignored;

@@ -25,6 +25,7 @@
 #include "sim/cli/shrink.h"
 #include "sim/cli/swarm.h"
 #include "sim/cli/vary.h"
+#include "sim/oracle/history/steps.h"
 #include "sim/rocksdb/rocksdb.h"
 #include "sim/run/version.h"
 
@@ -155,6 +156,21 @@ Result<Plan> load_plan(const std::string& path) {
   DRUMLIN_ASSIGN(const std::string text, read_file(path));
   auto plan = Plan::decode(text);
   if (!plan.ok()) return plan.status().with_context(path);
+  for (const std::string& line : plan->history) {
+    if (HistoryStep::parse(line)) continue;
+    return Status(Code::kInvalidArgument,
+                  path + ": \"history " + line + "\" is none of sim/oracle/history/steps.h");
+  }
+  const uint32_t other_work = plan->transfers + plan->revisions + plan->curator_steps +
+                              plan->ledger_steps + plan->model_steps + plan->serial_steps;
+  // Not refused, since a shrunk plan may have such lines left.
+  if (plan->ops.empty() && (other_work != 0 || !plan->history.empty() || plan->has_hosts()) &&
+      !(plan->has_site_clients() && other_work == 0)) {
+    std::fprintf(
+        stderr,
+        "drumlin-sim: %s has no op line, so its history, hosts and other workloads do not run\n",
+        path.c_str());
+  }
   return plan;
 }
 

@@ -15,6 +15,7 @@
 
 #include "base/text/text.h"
 #include "sim/cli/causes.h"
+#include "sim/cli/failed_schedule.h"
 #include "sim/cli/fields.h"
 #include "sim/cli/reducer.h"
 #include "sim/runtime/world.h"
@@ -83,6 +84,7 @@ class Shrinking {
     std::string detail;
     std::string why;  // inconclusive
     std::string hash;
+    std::optional<Plan> schedule;  // that has failed
     int exit_code = kExitHeld;
   };
 
@@ -119,6 +121,7 @@ class Shrinking {
     (failed ? run.failure_class : run.why) = text_in(line, "class");
     run.detail = text_in(line, "detail");
     run.hash = text_in(line, "trace_hash");
+    run.schedule = failed_schedule(line, run.plan.seed);
     return run;
   }
 
@@ -132,6 +135,7 @@ class Shrinking {
       if (auto run = wait_a_moment()) runs.push_back(std::move(*run));
     }
     const Run& one = runs[0];
+    if (one.schedule) plan_ = *one.schedule;
     if (one.failure_class != runs[1].failure_class || one.hash != runs[1].hash) {
       return refused(kExitNotDeterministic,
                      options_.plan + " does not give the same run twice: see check-determinism");
@@ -194,7 +198,7 @@ class Shrinking {
   }
 
   const ShrinkOptions& options_;
-  const Plan plan_;
+  Plan plan_;
   const double began_s_ = real_seconds();
   std::map<uint64_t, Run> running_;  // by number
   Children children_;

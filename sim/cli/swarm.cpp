@@ -16,6 +16,7 @@
 #include "sim/cli/edges/counters.h"
 #include "sim/cli/edges/edge_plans.h"
 #include "sim/cli/edges/edge_steering.h"
+#include "sim/cli/failed_schedule.h"
 #include "sim/cli/fields.h"
 #include "sim/cli/interrupts.h"
 #include "sim/cli/plan_edits.h"
@@ -35,14 +36,8 @@ constexpr double kPagePause_s = 60;
 
 // The plan of a run that did not pass: if one part failed alone, only what happened to it.
 Plan plan_of(const json::object& line, const Origin& origin, const Scenario& scenario) {
-  const json::value* const schedule = line.if_contains("schedule");
-  if (schedule == nullptr) return origin.plan(scenario);
-  Plan plan;
-  plan.seed = origin.plan(scenario).seed;
-  plan.rig = std::string(line.at("rig").as_string());
-  for (const json::value& command : schedule->as_array())
-    plan.schedule.emplace_back(command.as_string());
-  return plan;
+  const Plan whole = origin.plan(scenario);
+  return failed_schedule(line, whole.seed).value_or(whole);
 }
 
 // The lines of the plan's text that have a name and one value other than its default.

@@ -144,9 +144,6 @@ bool has_sane_hardware(const Plan& plan) {
            (setup.drives == 0 || plan.drives > 0) && (setup.zone == 0 || plan.zones > 0) &&
            (setup.host != 0) == plan.has_hosts();
   };
-  for (uint32_t node = 1; node <= plan.nodes && plan.has_hosts(); ++node) {
-    if (plan.setup_of(node).host == 0) return false;
-  }
   return plan.full_node <= plan.nodes && plan.fill_kib <= (1u << 20) &&
          (plan.fill_kib == 0 || plan.kv != KvEngine::kMemory) &&
          std::ranges::all_of(plan.setups, is_sane);
@@ -202,6 +199,11 @@ Status check_limits(const Plan& plan) {
       plan.drives <= kMaxDrives && (plan.drives == 0 || plan.kv != KvEngine::kMemory) &&
       plan.coding_age_ms >= 1 && plan.fragment_check_ms >= 1 &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
+  for (uint32_t node = 1; node <= plan.nodes && numbers && plan.has_hosts(); ++node) {
+    if (plan.setup_of(node).host == 0)
+      return refuse(
+          fmt::format("node {} needs a setup line with a host, as others have one", node));
+  }
   if (!has_sane_hardware(plan) || !numbers) return refuse("a number of the plan is out of range");
   const auto op = std::ranges::find_if_not(plan.ops, [&](const Op& each) {
     return each.client < plan.clients && each.node >= 1 && each.node <= plan.nodes &&

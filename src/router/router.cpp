@@ -48,7 +48,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       large_requests(runtime, origin, access, shards, chunks, bodies, local, encryptor, expiry,
                      settings.chunk_bytes, stopping),
       list_requests(runtime, store, access, shards, expiry, levels),
-      bucket_requests(runtime, access, shards, buckets),
+      bucket_requests(runtime, access, shards, buckets, levels),
       transaction_requests(runtime, store, access, shards, nodes, buckets, transactions,
                            large_requests, encryptor, levels),
       change_requests(access, buckets, levels, feeds, consumers, indexes),

@@ -108,6 +108,11 @@ void fields(A& a, Row& v) {
   bool replicates = std::ranges::any_of(
       v.consumers, [](const std::string& name) { return name.starts_with(kReplicationConsumer); });
   a.added(5, replicates, kRemotes);
+  // The same: they would install the row without versioning.
+  if constexpr (std::is_same_v<Row, InstallRow>) {
+    bool has_versioning = v.versioning != Versioning::kNever;
+    a.required(130, "first versioning", has_versioning, kFirstSettings);
+  }
 }
 template <typename A>
 void fields(A& a, SetLock& v) {

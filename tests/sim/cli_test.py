@@ -71,6 +71,15 @@ class Usage(unittest.TestCase):
                 self.assertEqual(process.returncode, 2, process)
                 self.assertIn(said, process.stderr + process.stdout)
 
+    def test_a_wrong_step_of_a_history_is_wrong_use(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            plan = os.path.join(folder, "typo.plan")
+            with open(plan, "w", encoding="utf-8") as file:
+                file.write("drumlin-plan 1\nnodes 3\nop 0 0 1 put 0 0 100 signed\nhistory lose 9 x\n")
+            done = sim("replay", plan)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("history lose 9 x", done.stderr)
+
     def test_help_is_0(self):
         for arguments in (("--help",), ("run", "--help"), ("swarm", "--help")):
             process = sim(*arguments)
@@ -284,6 +293,17 @@ class BrokenBuild(unittest.TestCase):
                         "-o", library, source],
                        cwd=unit["directory"], check=True)
         return str(library)
+
+    def test_a_drawn_schedule_that_fails_is_shrunk_and_explained(self) -> None:
+        with tempfile.TemporaryDirectory() as scratch:
+            bug = ["--mutant", self.planted(pathlib.Path(scratch))]
+            plan, page = pathlib.Path(scratch) / "drawn.plan", pathlib.Path(scratch) / "page.html"
+            failed = report(sim(*bug, "run", "--seed", "1", "--set", "ops=0", "--emit-plan", str(plan)))
+            self.assertEqual(failed["class"], "safety/log")
+            self.assertEqual(sim(*bug, "explain", str(plan), "-o", str(page)).returncode, 10)
+            self.assertGreater(page.read_text(encoding="utf-8").count(failed["schedule"][-1]), 1)
+            sim(*bug, "shrink", str(plan), "--for", "2s")
+            self.assertIn(f"log {failed['schedule'][0]}", plan.with_suffix(".plan.small").read_text(encoding="utf-8"))
 
     def test_one_bug_is_one_group_with_a_small_plan(self) -> None:
         with tempfile.TemporaryDirectory() as scratch:

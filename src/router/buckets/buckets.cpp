@@ -338,7 +338,11 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
   }
   DRUMLIN_TRY(status_of(reply));
   DRUMLIN_CHECK(reply.bucket.has_value());
-  DRUMLIN_TRY(begun_change(finish_create(*reply.bucket, call.deadline)));
+  const Status finished = finish_create(*reply.bucket, call.deadline);
+  // All nodes serve the level of the settings, so a partition that lacks it is about to rise.
+  if (finished.is(Code::kUnsupported) && !settings.empty())
+    return {Code::kOutcomeUnknown, finished.message()};
+  DRUMLIN_TRY(begun_change(finished));
   const bool came_second = reply.detail == shard::Detail::kConflict;
   return came_second && (only_new || !has_only(*reply.bucket, settings))
              ? Status(Code::kAlreadyExists)
@@ -365,11 +369,8 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
   // Only an active bucket can be deleted, so another driver has completed this creation.
   if (active.code == Code::kAborted) return {};
   DRUMLIN_TRY(status_of(active));
-  if (!active.bucket) return {};
-  remember(*active.bucket);
-  const bool has_first_settings_to_send = bucket.versioning() != shard::Versioning::kNever &&
-                                          active.bucket->state == BucketState::kReopening;
-  return has_first_settings_to_send ? finish_reopen(*active.bucket, deadline) : Status();
+  if (active.bucket) remember(*active.bucket);
+  return {};
 }
 
 // Clients empty a bucket and delete it at once, so a destination that works gets a little time.

@@ -25,6 +25,9 @@ Result<Done> BucketRequests::on(store::CheckBucket& request, const Call& call) {
 }
 
 Result<Done> BucketRequests::on(store::CreateBucket& request, const Call& call) {
+  // Any node may complete the creation, and an earlier release would leave out the versioning.
+  if (!request.settings.empty() && !levels_.all_serve(shard::kFirstSettings))
+    return Status(Code::kUnsupported, "not all nodes are known to create a bucket with settings");
   DRUMLIN_TRY(buckets_.create(request.bucket, call, request.partitions, request.only_new,
                               request.settings));
   return Done{};

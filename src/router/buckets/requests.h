@@ -2,14 +2,16 @@
 #pragma once
 
 #include "router/bucket_access.h"
+#include "router/feature_levels.h"
 
 namespace drumlin::router {
 
 class BucketRequests {
  public:
   // All references must outlive it.
-  BucketRequests(Runtime& runtime, BucketAccess& access, ShardClient& shards, Buckets& buckets)
-      : runtime_(runtime), access_(access), shards_(shards), buckets_(buckets) {}
+  BucketRequests(Runtime& runtime, BucketAccess& access, ShardClient& shards, Buckets& buckets,
+                 const FeatureLevels& levels)
+      : runtime_(runtime), access_(access), shards_(shards), buckets_(buckets), levels_(levels) {}
 
   Result<store::Done> on(store::CheckBucket& request, const store::Call& call);
   Result<store::Done> on(store::CreateBucket& request, const store::Call& call);
@@ -23,6 +25,7 @@ class BucketRequests {
   BucketAccess& access_;
   ShardClient& shards_;
   Buckets& buckets_;
+  const FeatureLevels& levels_;
 };
 
 }  // namespace drumlin::router

@@ -116,11 +116,6 @@ Result<Reply> apply(Context& c, const ActivateBucket& activate) {
   if (!same_incarnation(found, activate.incarnation)) return with(Code::kAborted, found);
   if (found->state == BucketState::kCreating) {
     found->state = BucketState::kActive;
-    // A driver or a partition of an earlier level may have installed a row without it.
-    if (found->versioning() != Versioning::kNever) {
-      found->state = BucketState::kReopening;
-      found->epoch = std::max(found->epoch + 1, first_unused(c));
-    }
     write_record(c, *found);
     add_bucket_change(c, Change::What::kBucketCreated, *found);
   }

@@ -24,7 +24,7 @@ Result<Reply> apply(Context& c, const InstallRow& install) {
     if (c.state.level > 0) row.usage.since = c.index();
     if (c.state.level >= kTenants) row.retained.since = c.index();
     if (c.state.level >= kMetadataUsage) row.metadata.since = c.index();
-    if (c.state.level >= kFirstSettings) row.versioning = install.versioning;
+    row.versioning = install.versioning;
     c.write_bucket_row(install.bucket, row);
     return only(Code::kOk);
   }
