@@ -83,6 +83,8 @@ class FakeCluster final : public Node {
  public:
   static constexpr uint32_t kPartitions = 2;
   static constexpr uint32_t kChunkBytes = 300;  // larger bodies are stored in chunks
+  static constexpr std::string_view kLateKey =
+      "late";  // written by transactions that a cut finds open
 
   explicit FakeCluster(Runtime& world) : Node(world, {}, "", 1s) {}
 
@@ -124,7 +126,8 @@ class FakeCluster final : public Node {
   void fail_last_chunk(const Status& why) { failures_[bodies_.size()] = why; }
 
   Content content;
-  bool drops_changes = false;  // once, so that a backup copies the bucket again
+  bool drops_changes = false;            // once, so that a backup copies the bucket again
+  std::function<void()> after_open_cut;  // makes the next cut find an open transaction
   std::map<WallTime, Content> at_cuts;
   size_t requests = 0;
 
@@ -172,6 +175,10 @@ class FakeCluster final : public Node {
     for (const auto& [name, bucket] : buckets_)
       out.buckets.push_back(bucket.record);
     if (!request.only_catalogue) at_cuts[out.time] = content;
+    if (!request.only_catalogue && after_open_cut) {
+      out.open = {0};
+      std::exchange(after_open_cut, {})();
+    }
     return out;
   }
   Enrolment answer(const Enrol& /*request*/) {
@@ -191,10 +198,13 @@ class FakeCluster final : public Node {
   }
   Logged answer(const ReadLog& request) {
     Logged out{{}, request.after};
-    while (out.through.index < request.until && out.changes.size() < 3) {
+    const bool reads_late = !request.cut.empty();
+    while (out.through.index < (reads_late ? log_.size() : request.until) &&
+           out.changes.size() < 3) {
       const Change& change = log_[out.through.index++];
       if (change.incarnation == request.partition.incarnation &&
-          is_in(request.partition, change.version.key))
+          is_in(request.partition, change.version.key) &&
+          (!reads_late || change.version.key == kLateKey))
         out.changes.push_back(change.version);
     }
     return out;

@@ -32,16 +32,21 @@ raft::Raft::Config config_of(NodeId self) {
 // Calls reach whoever `far` is, or do not.
 class Wire final : public Loop {
  public:
-  explicit Wire(Runtime& runtime) : turns_(runtime.scheduler(), runtime.clock(), 2) {}
+  explicit Wire(Runtime& runtime)
+      : turns_(runtime.scheduler(), runtime.clock(), 2),
+        other_turns_(runtime.scheduler(), runtime.clock(), 2) {}
   void wake(GroupId /*group*/) override {}
   void await_append(GroupId /*group*/, Lsn /*lsn*/, uint64_t /*append*/, LogIndex /*last*/,
                     Term /*term*/) override {}
-  Semaphore& snapshot_turns(NodeId) override { return turns_; }
+  Semaphore& snapshot_turns(NodeId peer) override {
+    return peer == kFollower ? turns_ : other_turns_;
+  }
   void tell(NodeId /*to*/, uint8_t /*kind*/, std::string /*payload*/) override {}
   std::function<Result<SnapshotReply>(SnapshotPart)> far;
 
  private:
   Semaphore turns_;
+  Semaphore other_turns_;
 };
 
 struct Side {
@@ -186,7 +191,7 @@ TEST_F(SnapshotsTest, LostRequestsAndLostAnswersCostARetry) {
 }
 
 TEST_F(SnapshotsTest, PartsAreSentAtTheRate) {
-  for (const uint64_t rate : {0, 100, 1000}) {
+  for (const uint64_t rate : {0U, 100U, 1000U}) {
     leader.services.options.snapshot_bytes_per_s = rate;
     std::vector<Instant> arrivals;
     size_t bytes = 0;
@@ -226,6 +231,16 @@ TEST_F(SnapshotsTest, ARowThatCannotBeReadDoesNotPassForTheEnd) {
   };
   send();
   EXPECT_TRUE(follower.installed.empty());
+}
+
+// Otherwise transfers to a dead peer could keep those to all others waiting.
+TEST_F(SnapshotsTest, ATransferTakesATurnOfItsOwnPeer) {
+  wire.far = [this](SnapshotPart part) {
+    EXPECT_EQ(wire.snapshot_turns(kFollower).available(), 1U);
+    return deliver(std::move(part));
+  };
+  send();
+  EXPECT_GT(parts, 0U);
 }
 
 TEST_F(SnapshotsTest, AnInterruptedTransferReturnsItsTurn) {

@@ -137,7 +137,7 @@ TEST(NodeSettings, ABodyIsCodedAtThatAge) {
 }
 
 TEST(NodeSettings, BodiesAreCodedAtThatRate) {
-  for (const uint64_t rate : {0, 128 << 10, 512 << 10}) {
+  for (const uint64_t rate : {0U, 128U << 10, 512U << 10}) {
     node::Config config;
     config.timers.coding_age = 1s;
     config.limits.coding_bytes_per_s = rate;
@@ -152,7 +152,7 @@ TEST(NodeSettings, BodiesAreCodedAtThatRate) {
 }
 
 TEST(NodeSettings, AScrubReadsTheFilesOfADriveAtItsRate) {
-  for (const uint64_t rate : {0, 128 << 10, 512 << 10}) {
+  for (const uint64_t rate : {0U, 128U << 10, 512U << 10}) {
     node::Config config;
     config.limits.scrub_bytes_per_s = rate;
     Clusters clusters;

@@ -39,7 +39,7 @@ TEST(AppendSettings, AMessageIsFilledUpToItsSizeAndALargerEntryIsSentAlone) {
     size_t append_bytes;
     size_t entries;  // of a message
   };
-  for (const size_t cache_bytes : {0, 1 << 20}) {  // from the disk, and from memory
+  for (const size_t cache_bytes : {0U, 1U << 20}) {  // from the disk, and from memory
     for (const Case each : {Case{100, 1}, Case{25'000, 2}, Case{85'000, 8}}) {
       SCOPED_TRACE(testing::Message() << each.append_bytes << " with a cache of " << cache_bytes);
       Options options;
@@ -57,7 +57,7 @@ TEST(AppendSettings, AMessageIsFilledUpToItsSizeAndALargerEntryIsSentAlone) {
 }
 
 TEST(AppendSettings, OnlySoManyMessagesAreUnacknowledged) {
-  for (const size_t messages : {3, 17}) {
+  for (const size_t messages : {3U, 17U}) {
     Options options;
     options.append_inflight_messages = messages;
     LeaderOfThree::run(options, [&](LeaderOfThree& leader) {
@@ -70,7 +70,7 @@ TEST(AppendSettings, OnlySoManyMessagesAreUnacknowledged) {
 
 // The message that reaches the limit is still sent whole.
 TEST(AppendSettings, NoMessageFollowsOnceSoManyBytesAreUnacknowledged) {
-  for (const size_t limit : {25'000, 155'000}) {
+  for (const size_t limit : {25'000U, 155'000U}) {
     Options options;
     options.append_inflight_bytes = limit;
     LeaderOfThree::run(options, [&](LeaderOfThree& leader) {
@@ -86,7 +86,7 @@ TEST(AppendSettings, NoMessageFollowsOnceSoManyBytesAreUnacknowledged) {
 }
 
 TEST(AppendSettings, OldEntriesAreReadAtTheRateForCatchingUp) {
-  for (const uint64_t rate : {0, 20'000, 80'000}) {
+  for (const uint64_t rate : {0U, 20'000U, 80'000U}) {
     Options options;
     options.append_bytes = kEntryBytes;
     options.catch_up_bytes_per_s = rate;

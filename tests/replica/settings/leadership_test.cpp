@@ -8,7 +8,7 @@ namespace {
 
 TEST(LeadershipSettings, HeartbeatsAreSoManyTicksOfThatLengthApart) {
   for (const Duration tick : {20ms, 70ms}) {
-    for (const uint32_t ticks : {1, 5}) {
+    for (const uint32_t ticks : {1U, 5U}) {
       Options options;
       options.tick = tick;
       options.heartbeat_ticks = ticks;

@@ -25,7 +25,7 @@ TEST(UpkeepSettings, AbandonedUploadsAreSearchedForAtThatInterval) {
 }
 
 TEST(UpkeepSettings, TheNewestChangesThatFitTheSpaceOfAPartitionAreKept) {
-  for (const uint64_t space : {2'000, 7'000}) {
+  for (const uint64_t space : {2'000U, 7'000U}) {
     Options options;
     options.feeds.bytes = space;
     LeaderOfThree::run(options, [&](LeaderOfThree& leader) {
@@ -53,7 +53,7 @@ TEST(UpkeepSettings, TheNewestChangesThatFitTheSpaceOfAPartitionAreKept) {
 
 TEST(UpkeepSettings, AScrubReadsRowsAtItsRate) {
   constexpr size_t kRowBytes = 4 << 20;  // as much as a scrub reads at once
-  for (const uint64_t rate : {0, 4 << 20, 12 << 20}) {
+  for (const uint64_t rate : {0U, 4U << 20, 12U << 20}) {
     Options options;
     options.scrub_bytes_per_s = rate;
     LeaderOfThree::run(options, [&](LeaderOfThree& leader) {
