@@ -44,7 +44,9 @@ void check_served(Cluster& cluster, Instant asked, int status, std::string_view 
   // Its 503 is an answer, and the right one while a shard changes leaders. The checkup asks again.
   if (request == "GET /health/caught-up") return;
   // A fenced site must not be ready, however calm it is.
-  if (request == "GET /health/ready" && !cluster.keeps_role() && body.find("is fenced") != std::string_view::npos) return;
+  if (request == "GET /health/ready" && !cluster.keeps_role() &&
+      body.find("is fenced") != std::string_view::npos)
+    return;
   cluster.verdict().evaluated("refusal");
   // 501 is for features that an old node lacks (docs/COMPATIBILITY.md).
   if (status < 500 || (status == 501 && !cluster.serves_all_features())) return;

@@ -13,9 +13,16 @@ constexpr Duration kMaxPause = 30s;
 
 void Relocation::run(Cancellation& stop) {
   DriveSet& drives = files_.drives();
+  uint64_t known_changes = drives.changes();
+  Instant second_pass = kNever;
   for (Backoff pauses(kMaxPause, kMinPause); runtime_.sleep_for(pauses.next(), &stop).ok();) {
     const uint64_t changes = drives.changes();
-    const bool idle = (done() && !drives.has_displaced_files()) || pass(stop);
+    // A repair that began while a drive was away can write a duplicate after the first pass.
+    if (std::exchange(known_changes, changes) != changes)
+      second_pass = after(runtime_.clock(), kMaxPause);
+    const bool is_due = runtime_.clock().now() >= second_pass;
+    if (is_due) second_pass = kNever;
+    const bool idle = (done() && !drives.has_displaced_files() && !is_due) || pass(stop);
     if (idle || changes != drives.changes()) pauses.reset();
   }
 }

@@ -51,6 +51,26 @@ TEST_F(DriveSetTest, AMissingMountIsNotWrittenToAndItsDriveMayReturn) {
   });
 }
 
+// As by a repair that began while the drive was away.
+TEST_F(DriveSetTest, ADuplicateThatComesSoonAfterADriveHasReturnedIsRemoved) {
+  run(both, [&] { store_bodies(1, 21); });
+  const auto away = std::exchange(runtime.machine.mounts["/b"], std::make_shared<Device>());
+  run(both, [&] {
+    runtime.machine.mounts["/b"] = away;
+    for (int waits = 0; waits < 60 && state_of("/b") != "active"; ++waits)
+      wait(1s);
+    wait(10s);
+    for (const auto& [name, bytes] : away->memory.files) {
+      if (name.starts_with(kBodyDirectory))
+        device("/a").memory.files[name] = std::make_shared<std::string>(*bytes);
+    }
+    ASSERT_GT(device("/a").body_files() + device("/b").body_files(), 20U);
+    wait(60s);
+    EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
+    EXPECT_EQ(readable(1, 21), 20U);
+  });
+}
+
 TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
   run(both, [&] { store_bodies(1, 21); });
   for (const auto& [from, to] : {std::pair("/a", "/b"), std::pair("/b", "/a")}) {

@@ -162,6 +162,16 @@ TEST(RequestsRig, ACreationIsNotDeniedIfTheNamePassesToAnotherUser) {
   }
 }
 
+TEST(RequestsRig, DeleteObjectsInABucketThatGoesMeanwhileGetsNoSuchBucket) {
+  for (const std::string header : {"", " x-drumlin-atomic:true"}) {
+    const Schedule schedule = {"requests 1 4", "ask 1 PUT /box", "ask 2 DELETE /box/a",
+                               "begin 2 hold request 1 POST /box?delete" + header +
+                                   " -- <Delete><Object><Key>a</Key></Object></Delete>",
+                               "ask 2 DELETE /box"};
+    EXPECT_EQ(statuses_of(schedule, "POST"), (std::multiset{404})) << header;
+  }
+}
+
 TEST(RequestsRig, AUserIsNotDeletedWithWhatWasAddedMeanwhile) {
   const std::string deny = R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny",)"
                            R"("Action":"s3:GetObject","Resource":"*"}]})";

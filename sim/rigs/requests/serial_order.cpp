@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 
 namespace drumlin::sim::requests {
 namespace {
@@ -29,6 +30,19 @@ bool may_have_joined(const Episode& episode, size_t number) {
          std::ranges::count_if(episode.requests, is_same) > 1;
 }
 
+// Whether a caller may learn that a key is missing is asked after the read (docs/GUARANTEES.md), so a
+// change of the bucket in between decides which of these two refusals it gets.
+bool differs_in_discretion(const Episode& episode, const std::string& own,
+                           const std::string& alone) {
+  const auto changes_bucket = [](const Served& other) {
+    const std::string& target = other.request.target;
+    return other.request.method != "GET" && !other.answer.is_refusal() &&
+           target.find('/', 1) == std::string::npos;
+  };
+  return std::set{own, alone} == std::set<std::string>{"403 AccessDenied", "404 NoSuchKey"} &&
+         std::ranges::any_of(episode.requests, changes_bucket);
+}
+
 struct Misfit {
   size_t answers = 0;  // that fit before it
   std::string what = {};
@@ -44,7 +58,10 @@ Misfit try_order(Service& service, const Watched& watched, const Episode& episod
     const auto& [request, answer] = episode.requests[number];
     const std::string alone = service.ask(node, request).essence();
     service.drain();
-    if (alone != answer.essence() && !(episode.disturbed && answer.has_unknown_outcome())) {
+    const bool may_differ =
+        (episode.disturbed && answer.has_unknown_outcome()) ||
+        (number == 0 && differs_in_discretion(episode, answer.essence(), alone));
+    if (alone != answer.essence() && !may_differ) {
       out.what = fmt::format("{} {} got [{}] instead of [{}]", request.method, request.target,
                              answer.essence(), alone);
       return out;

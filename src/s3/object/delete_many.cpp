@@ -264,17 +264,22 @@ Outcome<Response> delete_objects(Context& context, const Request& request) {
   if (!found.ok()) return bucket_error(found.status(), bucket);
   if (all_or_none) {
     delete_together(context, request, *found, batch.entries);
-    Response response = report(std::move(batch.entries), batch.quiet);
-    response.memory = std::move(memory);
-    return response;
+  } else {
+    const size_t n = batch.entries.size();
+    const auto work =
+        std::make_shared<Work>(Work{context.store, bucket, context.call(), std::move(batch.entries),
+                                    bypasses_governance(request.head.headers)});
+    fan_out(context.runtime, "delete objects", n, kWorkers,
+            [work](size_t i) { work->delete_one(i); });
+    batch.entries = std::move(work->entries);
   }
-  const size_t n = batch.entries.size();
-  const auto work =
-      std::make_shared<Work>(Work{context.store, bucket, context.call(), std::move(batch.entries),
-                                  bypasses_governance(request.head.headers)});
-  fan_out(context.runtime, "delete objects", n, kWorkers,
-          [work](size_t i) { work->delete_one(i); });
-  Response response = report(std::move(work->entries), batch.quiet);
+  // The bucket was deleted after the look above, and before any key.
+  const auto lacks_bucket = [](const Entry& entry) {
+    return entry.error && entry.error->code == ErrorCode::kNoSuchBucket;
+  };
+  if (std::ranges::all_of(batch.entries, lacks_bucket))
+    return Error(ErrorCode::kNoSuchBucket).with("BucketName", bucket);
+  Response response = report(std::move(batch.entries), batch.quiet);
   response.memory = std::move(memory);
   return response;
 }

@@ -9,6 +9,7 @@
 #include "shard/objects/apply.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/site/items.h"
+#include "shard/tiers/apply.h"
 
 namespace drumlin::shard {
 namespace {
@@ -69,6 +70,8 @@ Result<Reply> apply(Context& c, const Append& append) {
   ObjectParts list;
   if (append.extends()) {
     DRUMLIN_ASSIGN(list, list_after(c, before->body));
+    // That has recalled its parts. If the former version is kept, it waits to move them again.
+    if (!before->label.tier.empty()) DRUMLIN_TRY(follow_label(c, name, *before));
   }
   const LargeBody& body = append.large;
   list.parts.push_back(

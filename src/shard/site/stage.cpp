@@ -311,6 +311,11 @@ class Stager {
     if (extended) {
       DRUMLIN_ASSIGN(list, list_after(c_, *extended));
     }
+    // As in Append: the former version waits to move its parts again.
+    if (base && !common && !base->item.kept.object.label.tier.empty()) {
+      DRUMLIN_TRY(
+          follow_label(c_, {item.bucket, name.incarnation, name.key}, base->item.kept.object));
+    }
     if (common && parts.empty()) return extended;
     list.parts = std::move(parts);
     const BodyId body = c_.new_list_of_parts();

@@ -14,7 +14,7 @@ namespace {
 
 struct AppendTest : testing::Test {
   void open(Versioning versioning) {
-    for (uint32_t level = 1; level <= kAppends; ++level)
+    for (uint32_t level = 1; level <= kFirstSettings; ++level)
       r.run(RaiseLevel{level, std::string(kFeatures.at(level))});
     InstallRow install = row();
     install.versioning = versioning;

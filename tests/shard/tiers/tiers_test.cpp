@@ -179,6 +179,30 @@ TEST_F(TiersTest, ADeleteRetiresTheObjectWhichIsOfferedAfterTheDelay) {
   }
 }
 
+TEST_F(TiersTest, AVersionReturnsToItsTierWhenTheOneThatAppendedToItIsDeleted) {
+  ReopenRow versioned{row()};
+  versioned.epoch = 2;
+  versioned.versioning = Versioning::kEnabled;
+  move_to(first);
+  Append append;
+  static_cast<Put&>(append) = put("k", {});
+  append.epoch = 2;
+  append.large = bytes_as(draft());
+  append.offset = bytes_as(body).size;
+  append.onto = r.get("k").object->body;
+  ASSERT_EQ(run(versioned).code, Code::kOk);
+  const Reply appended = run(append);
+  ASSERT_EQ(appended.code, Code::kOk);
+  EXPECT_EQ(due_step(), MoveStep::kFetch);
+  DeleteIf erase;
+  static_cast<Delete&>(erase) = del("k");
+  erase.epoch = 2;
+  erase.id = appended.named->id;
+  ASSERT_EQ(run(erase).code, Code::kOk);
+  EXPECT_EQ(due_step(), MoveStep::kNone);
+  EXPECT_EQ(relocations(), 1U);
+}
+
 TEST_F(TiersTest, ARestoredCopyStaysUntilItsDate) {
   move_to(first);
   ASSERT_EQ(run(labelled("", now + 2s)).code, Code::kOk);
