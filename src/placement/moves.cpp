@@ -233,11 +233,20 @@ class MovePlanner {
     return out;
   }
 
+  // A node whose disk is replaced stops voting until it is filled again. If it shares its host,
+  // only its place in the target says that the shard has had that copy.
+  const Nodes& established_voters(uint32_t shard) const {
+    const ShardRecord& record = registry_.shards[shard];
+    const Nodes& planned = record.target.voters;
+    const bool shares_hosts = registry_.one_per_host(planned).size() < planned.size();
+    return shares_hosts && std::ranges::includes(planned, record.voters) ? planned : record.voters;
+  }
+
   // A voter that has no successor stays; one that answers rather than one that does not. If it
   // shares its host, so may a successor.
   void keep_voters(uint32_t shard, size_t min, std::vector<NodeId>& chosen) const {
     while (chosen.size() < min) {
-      const NodeId voter = std::ranges::min(registry_.shards[shard].voters, {}, [&](NodeId id) {
+      const NodeId voter = std::ranges::min(established_voters(shard), {}, [&](NodeId id) {
         return std::tuple(std::ranges::count(chosen, id), is_dispensable(shard, id),
                           registry_.on_host_of(id, chosen), !nodes_.at(id).load.up, !is_active(id));
       });
@@ -249,7 +258,7 @@ class MovePlanner {
 
   void restore_copies(uint32_t shard) {
     const ShardRecord& record = registry_.shards[shard];
-    const size_t min = std::min<size_t>(record.voters.size(), registry_.factor);
+    const size_t min = std::min<size_t>(established_voters(shard).size(), registry_.factor);
     const size_t wanted = std::max(wanted_copies(shard), min);
     std::vector<NodeId> chosen = staying(shard);
     const auto shares_host = [&](NodeId id) { return registry_.on_host_of(id, chosen) > 1; };

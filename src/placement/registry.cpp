@@ -178,8 +178,10 @@ size_t Registry::copies() const {
   }
   size_t out = one_per_host(counted).size();
   // Shard 0 may have more voters than the cluster has copies.
-  for (size_t shard = shards.size() > 1 ? 1 : 0; shard < shards.size(); ++shard)
-    out = std::max(out, shards[shard].voters.size());
+  for (size_t shard = shards.size() > 1 ? 1 : 0; shard < shards.size(); ++shard) {
+    // The target has more voters while a disk is replaced.
+    out = std::max({out, shards[shard].voters.size(), shards[shard].target.voters.size()});
+  }
   return std::min<size_t>(out, factor);
 }
 

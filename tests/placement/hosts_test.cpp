@@ -59,6 +59,16 @@ TEST(Hosts, ALabelNeverLowersTheCopies) {
   expect_hosts(on_hosts(3, "aaabc"), "abc");
 }
 
+TEST(Hosts, AReplacedDiskKeepsItsPlaceOnASharedHost) {
+  for (const std::string_view layout : {"aaa", "aab"}) {
+    MovingCluster cluster = on_hosts(3, layout);
+    for (uint32_t shard = 0; shard < cluster.registry.shards.size(); ++shard)
+      observe(cluster.registry, shard, {{NodeId(2), NodeId(3)}, {}}, /*settled=*/true);
+    EXPECT_EQ(cluster.registry.copies(), 3U);
+    EXPECT_EQ(plan_moves(cluster.registry, cluster.load).size(), 0U);
+  }
+}
+
 TEST(Hosts, ADeadHostIsNotRebuiltOnAnother) {
   MovingCluster cluster = on_hosts(3, "abcabc");
   for (const uint64_t id : {1U, 3U, 6U}) {
