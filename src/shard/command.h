@@ -186,8 +186,6 @@ struct CreateBucket {
   bool of_namespace = false;  // by its name (namespaces.h); needs feature level 3
   Pairs settings = {};        // first items of BucketRecord::configuration; needs kFirstSettings
 };
-// CREATING(epoch) -> ACTIVE(epoch). With versioning -> REOPENING(epoch + 1), as by Configure, so
-// that no partition takes a write before it has that setting.
 struct ActivateBucket {
   static constexpr bool kGrows = false;
   static constexpr Locking kLocks = Locking::kNone;
