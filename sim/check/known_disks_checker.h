@@ -1,5 +1,5 @@
-// KnownDisksChecker: until the registry names disks, a node refuses a wiped or replaced disk only by
-// its own records. A new member that lacks them does harm much later, when it meets such a disk
+// KnownDisksChecker: until the registry names disks, a node refuses a wiped or replaced disk only
+// by its own records. A new member that lacks them does harm much later, when it meets such a disk
 // alone. This finds it at once. Violation:
 //
 //   admission  a new disk takes part without a record that all members had before it started

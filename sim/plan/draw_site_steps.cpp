@@ -173,7 +173,8 @@ class SiteStepDrawer {
     task("switch");
   }
 
-  // A primary thaws after 15 s, and the standby then goes on with a switch that is over.
+  // A primary gives up a switch after 15 s, and takes writes again. The fault lasts longer, so the
+  // standby's next request is for a switch that the primary must refuse.
   void outlast_the_freeze() {
     static constexpr std::array<std::string_view, 4> kFaults = {"down", "down", "pause", "kill"};
     const std::string_view probe = rng_.chance(2, 3) ? "site.yielding" : rng_.pick(kSwitchProbes);

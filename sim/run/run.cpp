@@ -503,8 +503,8 @@ class OneRun {
     for (CheckedCluster* const site : sites_) {
       if (second_) site->cluster().expect_steady_entries();
     }
-    // Limits how often the condition is evaluated, as it is expensive. The longest pause is a prime,
-    // so that it does not always meet the same moment of some periodic work.
+    // Limits how often the condition is evaluated, as it is expensive. The longest pause is a
+    // prime, so that it does not always meet the same moment of some periodic work.
     Instant next = world_->now();
     Duration pause = 50ms;
     std::string why;

@@ -86,7 +86,7 @@ const DEMANDS = {
   two_writers: "A standby or a fenced site takes no write.",
   lost: "A site loses writes only by a promotion. The former primary lists these, and no others.",
   cut: "A cut has every entry that existed at its moment.",
-  flushed: "Entries and files are removed only after a flush has covered the state that replaces them.",
+  flushed: "Entries and files are removed only after the state that replaces them is flushed.",
   reuse: "A file of the log is not reused while segments keep bodies in it.",
   boots: "A new disk counts its starts from above those of its node's earlier disks.",
   equal: "When the clients rest, the standby comes to equal its primary.",

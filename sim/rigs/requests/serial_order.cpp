@@ -30,8 +30,8 @@ bool may_have_joined(const Episode& episode, size_t number) {
          std::ranges::count_if(episode.requests, is_same) > 1;
 }
 
-// Whether a caller may learn that a key is missing is asked after the read (docs/GUARANTEES.md), so a
-// change of the bucket in between decides which of these two refusals it gets.
+// Whether a caller may learn that a key is missing is asked after the read (docs/GUARANTEES.md), so
+// a change of the bucket in between decides which of these two refusals it gets.
 bool differs_in_discretion(const Episode& episode, const std::string& own,
                            const std::string& alone) {
   const auto changes_bucket = [](const Served& other) {

@@ -14,8 +14,8 @@ namespace drumlin::sim {
 void each_relocation(const kv::View& view, const shard::Keys& keys,
                      const std::function<void(const shard::Relocation&)>& visit);
 
-// Describes a part that is not to be moved, although its version belongs in a tier and shares it
-// with no other. Empty: there is none.
+// Looks for a version that is labelled with a tier, but has an unshared part that is not queued for
+// that tier. Returns a description of it, or an empty string if all such parts are queued or moved.
 std::string part_left_behind(const kv::View& view, const shard::Keys& keys);
 
 }  // namespace drumlin::sim
