@@ -47,6 +47,14 @@ class TypedWrongly(unittest.TestCase):
         self.says(["inspect", "--no-record"], "did you mean --no-records?")
         self.assertNotIn("did you mean", self.says(["server", "--weather=fine"], "unknown flag --weather"))
 
+    def test_times_take_a_unit(self) -> None:
+        for command in (["backup", "place", "--every"], ["admin", "token", "--lifetime"],
+                        ["admin", "can-stop", "--delay"],
+                        ["import", "--from-s3", "URL", "--follow", "--interval"]):
+            for time in ("90", "1m30s"):  # the configuration is read after the flags
+                self.assertIn("missing.toml", drumlin(*command, time, "--config", "missing.toml").stderr)
+            self.says([*command, "1.5s"], "a duration in whole seconds")
+
     def test_variables(self) -> None:
         done = drumlin("admin", "status", "--data", "/nowhere", env={**os.environ, "DRUMLIN_ACCESS_KEY": "x"})
         self.assertIn("did you mean DRUMLIN_AUTH_ACCESS_KEY?", done.stderr)

@@ -111,6 +111,15 @@ class Chart(unittest.TestCase):
         self.assertEqual((config["oidc"]["rules"], config["server"]["domains"]), (["a, b", ODD_TEXT], []))
         self.assertNotEqual(*(each["StatefulSet", "drumlin"]["spec"]["template"] for each in (there, chart())))
 
+    def test_memory_is_shared_out_alike_for_sizes_with_units(self) -> None:
+        def log_cache(bodies: str | int) -> int:
+            there = chart_of({"resources": {"requests": {"memory": "1Gi"}},
+                              "settings": {"limits.body_bytes_in_flight": bodies}})
+            return int(tomllib.loads(manifests.config(there))["limits"]["log_cache_bytes"])
+
+        for text, size in (("400MiB", 400 << 20), ("400m", 400 << 20), ("0.4 GB", 4 * 10**8), ("419430400", 400 << 20)):
+            self.assertEqual(log_cache(text), log_cache(size), text)
+
     def test_values_arrive(self) -> None:
         there = chart(*ALL_VALUES, release="photos")
         self.assertEqual({name for _, name in there}, {"photos", "photos-api", "photos-nodes"})

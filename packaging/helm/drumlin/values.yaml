@@ -45,7 +45,7 @@ existingSecret: ""
 # ConfigMap, so put secret ones into existingSecret, as environment variables.
 #
 #   settings:
-#     cluster.dead_after_ms: 3600000
+#     cluster.dead_after_ms: 1h
 #     server.domains: [s3.example.com]
 settings: {}
 

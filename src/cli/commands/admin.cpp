@@ -46,8 +46,11 @@ void add_can_stop(CLI::App& admin, Arguments& args, CanStopFlags& own) {
       ->check(CLI::Range(uint64_t{1}, uint64_t{UINT32_MAX}).description(""))
       ->type_name("");
   can_stop.add_flag("--wait", own.wait, "wait until the node can stop");
-  can_stop.add_option("--delay", own.delay_s,
-                      "seconds to wait first, so that load balancers stop using the node");
+  can_stop
+      .add_option("--delay", own.delay_s,
+                  "time to wait first, so that load balancers stop using the node")
+      ->type_name("DURATION")
+      ->transform(duration_in_seconds(0, UINT32_MAX));
 }
 
 void add_buckets(CLI::App& admin, Arguments& args, std::string& prefix) {

@@ -57,7 +57,7 @@ std::vector<AdminTask> admin_tasks() {
         "quota set --user alice --requests-per-s 100", "quota list",
         "quota remove --bucket photos"}},
       {"Add and remove nodes",
-       {"cluster", "token --lifetime 600", "drain 3", "drain 3 --dry-run", "resume 3", "remove 3"}},
+       {"cluster", "token --lifetime 10m", "drain 3", "drain 3 --dry-run", "resume 3", "remove 3"}},
       {"Restart and upgrade nodes", {"can-stop 2 --wait", "migrations"}},
       {"Choose how data is protected and placed",
        {"replicas 3", "coding 4+2 --dry-run", "coding --now", "balance --dry-run", "balance off",

@@ -10,7 +10,7 @@ namespace {
 constexpr const char* kBackupExamples =
     "Examples:\n"
     "  drumlin backup /mnt/backup              full at first, then incremental\n"
-    "  drumlin backup /mnt/backup --every 60\n"
+    "  drumlin backup /mnt/backup --every 1m\n"
     "  drumlin backup /mnt/backup --prune --keep-within 30d --keep-last 10\n"
     "  drumlin backup /mnt/encrypted --key-file backup.key\n"
     "  AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... \\\n"
@@ -73,8 +73,8 @@ CommandAction declare_backup(CLI::App& command) {
       command
           .add_option("--every", own->every_seconds,
                       "add a cut (a restore point) at this interval until SIGINT or SIGTERM")
-          ->type_name("SECONDS")
-          ->check(CLI::Range(1, 604800).description(""));
+          ->type_name("DURATION")
+          ->transform(duration_in_seconds(1, 604800));
   CLI::Option* const stop =
       command.add_flag("--stop", own->stop, "stop retaining changes for this backup")
           ->excludes(every);

@@ -25,8 +25,9 @@ void add_nodes(CLI::App& admin, Arguments& args, ClusterFlags& own) {
   add_json_command(
       admin, "token", "print a token that lets one new node join", args,
       [&](const Settings& s, bool json) { return run_admin_token(s, own.lifetime_s, json); })
-      .add_option("--lifetime", own.lifetime_s, "seconds until the token expires")
-      ->capture_default_str();
+      .add_option("--lifetime", own.lifetime_s, "time until the token expires; default: 1h")
+      ->type_name("DURATION")
+      ->transform(duration_in_seconds(1, 30 * 86400));
   CLI::App& drain = add_json_command(
       admin, "drain", "move all data off a node", args,
       [&](const Settings& s, bool json) { return run_admin_drain(s, own.node, own.output(json)); });

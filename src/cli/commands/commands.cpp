@@ -2,6 +2,8 @@
 
 #include <cstdio>
 
+#include "base/text/duration.h"
+
 namespace drumlin::cli {
 
 int report_settings_error(const Status& status) {
@@ -19,6 +21,20 @@ void set_action(CLI::App& command, Arguments& args, CommandAction action, Role r
   command.callback([&args, role, action = std::move(action)] {
     args.run = [&args, role, action] { return run_with_settings(args, action, role); };
   });
+}
+
+CLI::Validator duration_in_seconds(uint32_t min, uint32_t max) {
+  const auto convert = [min_ms = min * uint64_t{1000},
+                        max_ms = max * uint64_t{1000}](std::string& text) {
+    const auto ms = parse_duration_ms(text, 1000);
+    if (!ms || *ms < min_ms || *ms > max_ms || *ms % 1000 != 0) {
+      return "give a duration in whole seconds, such as 30s, 5m or 1h30m, from " +
+             format_duration_ms(min_ms) + " to " + format_duration_ms(max_ms);
+    }
+    text = std::to_string(*ms / 1000);
+    return std::string();
+  };
+  return {convert, ""};
 }
 
 void add_sources(CLI::App& command, Sources& sources) {

@@ -58,6 +58,8 @@ template <typename T>
 CLI::Option* add_argument(CLI::App& command, const char* name, T& value, const char* help) {
   return command.add_option(name, value, help)->required()->type_name("");
 }
+// For transform(): turns a duration such as 5m, or a number of seconds, into seconds.
+CLI::Validator duration_in_seconds(uint32_t min, uint32_t max);
 // Adds --config, --data, --listen, --port and --set.
 void add_sources(CLI::App& command, Sources& sources);
 void add_json(CLI::App& command, Arguments& args);

@@ -47,9 +47,9 @@ CLI::Option* add_source_flags(CLI::App& command, ImportCommand& own) {
           ->needs(from);
   command
       .add_option("--interval", own.interval_seconds,
-                  "time between comparisons of listings; default: 30")
-      ->type_name("SECONDS")
-      ->check(CLI::Range(1, 86400).description(""))
+                  "time between comparisons of listings; default: 30s")
+      ->type_name("DURATION")
+      ->transform(duration_in_seconds(1, 86400))
       ->needs(follow);
   return from;
 }

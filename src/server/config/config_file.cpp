@@ -19,13 +19,10 @@ namespace {
 
 using node::Setting;
 
-// `unit`: what the setting counts; empty for a plain count.
 template <typename T>
-Status parse_number(std::string_view text, T& out, std::string_view unit) {
-  constexpr uint64_t kMax = std::numeric_limits<T>::max();
-  const std::optional<uint64_t> value = parse_unsigned(text);
-  if (!value || *value > kMax) return bad_input(invalid_number_message(text, unit, kMax));
-  out = static_cast<T>(*value);
+Status parse_number(std::string_view text, T& out, Unit unit) {
+  DRUMLIN_ASSIGN(const uint64_t value, parse_amount(text, unit, std::numeric_limits<T>::max()));
+  out = static_cast<T>(value);
   return {};
 }
 
@@ -49,7 +46,7 @@ std::string in_quotes(std::string_view text) {
 // Sets a field from text. A list has commas between its items.
 struct FieldParser {
   std::string_view text;
-  std::string_view unit;
+  Unit unit;
   Settings& settings;
 
   template <std::unsigned_integral T>
@@ -69,7 +66,7 @@ struct FieldParser {
   }
   Status operator()(Duration* field) const {
     uint32_t ms = 0;
-    DRUMLIN_TRY(parse_number(text, ms, unit));
+    DRUMLIN_TRY(parse_number(text, ms, Unit::kMilliseconds));
     *field = std::chrono::milliseconds(ms);
     return {};
   }
@@ -314,9 +311,9 @@ Status apply_setting(std::string_view name, std::string_view value, Settings& se
 Status apply_environment(const std::map<std::string, std::string>& environment, Settings& settings,
                          std::vector<std::string>& unknown) {
   for (const auto& [variable, value] : environment) {
-    // Lower case sorts later, and so wins, as in curl.
-    if (variable == "HTTPS_PROXY" || variable == "https_proxy") settings.config.https_proxy = value;
-    if (variable == "NO_PROXY" || variable == "no_proxy") settings.config.no_proxy = value;
+    if (variable.ends_with("_PROXY") || variable.ends_with("_proxy") ||
+        variable.starts_with("AWS_"))
+      settings.config.client_variables[variable] = value;
     if (!variable.starts_with(kPrefix) || variable == kLockTokenVariable) continue;
     bool known = false;
     for (const Setting& setting : text_settings(settings)) {

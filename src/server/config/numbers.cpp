@@ -5,68 +5,88 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include <string>
 
+#include "base/check.h"
+#include "base/text/duration.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 
 namespace drumlin::server {
 namespace {
 
-struct Suffix {
-  std::string_view name;
-  uint64_t factor;
-};
-constexpr Suffix kBytes[] = {{"b", 1},
-                             {"k", 1U << 10U},
-                             {"kb", 1U << 10U},
-                             {"kib", 1U << 10U},
-                             {"m", 1U << 20U},
-                             {"mb", 1U << 20U},
-                             {"mib", 1U << 20U},
-                             {"g", 1U << 30U},
-                             {"gb", 1U << 30U},
-                             {"gib", 1U << 30U},
-                             {"t", 1ULL << 40U},
-                             {"tb", 1ULL << 40U},
-                             {"tib", 1ULL << 40U}};
-constexpr Suffix kMilliseconds[] = {{"ms", 1},        {"s", 1000},     {"sec", 1000},
-                                    {"m", 60'000},    {"min", 60'000}, {"h", 3'600'000},
-                                    {"d", 86'400'000}};
+std::optional<uint64_t> parse_microseconds(std::string_view text) {
+  if (text.ends_with("us")) return parse_unsigned(text.substr(0, text.size() - 2));
+  // "0.4ms" has as many microseconds as "0.4s" has milliseconds.
+  if (const size_t unit = text.find_first_not_of("0123456789.");
+      unit != std::string_view::npos && text.substr(unit) == "ms") {
+    return parse_duration_ms(std::string(text.substr(0, unit)) + "s", 0);
+  }
+  const auto ms = parse_duration_ms(text, 0);
+  if (!ms || *ms > UINT64_MAX / 1000) return std::nullopt;
+  return *ms * 1000;
+}
 
-// "64 MiB" as bytes, "5s" as milliseconds.
-std::optional<uint64_t> parse_with_unit(std::string_view text, std::string_view unit) {
-  const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
-  const std::optional<uint64_t> parsed = parse_unsigned(digits);
-  if (!parsed) return std::nullopt;
-  const uint64_t number = *parsed;
-  std::string suffix = lower(text.substr(digits.size()));
-  std::erase(suffix, ' ');
-  const auto find = [&](const auto& known) -> std::optional<uint64_t> {
-    const auto* const found = std::find_if(std::begin(known), std::end(known),
-                                           [&](const Suffix& one) { return one.name == suffix; });
-    if (found == std::end(known) || number > UINT64_MAX / found->factor) return std::nullopt;
-    return number * found->factor;
-  };
-  if (unit == "bytes") return find(kBytes);
-  if (unit == "milliseconds") return find(kMilliseconds);
-  return std::nullopt;
+std::optional<uint64_t> parse_in_unit(std::string_view text, Unit unit) {
+  if (const auto bare = parse_unsigned(text)) return bare;
+  switch (unit) {
+    case Unit::kNone:
+      return std::nullopt;
+    case Unit::kBytesPerSecond:
+      if (text.ends_with("/s")) text.remove_suffix(2);
+      return parse_bytes(text);
+    case Unit::kBytes:
+      return parse_bytes(text);
+    case Unit::kMilliseconds:
+      return parse_duration_ms(text, 0);
+    case Unit::kMicroseconds:
+      return parse_microseconds(text);
+    case Unit::kDays:
+      return text.ends_with('d') ? parse_unsigned(text.substr(0, text.size() - 1)) : std::nullopt;
+  }
+  DRUMLIN_UNREACHABLE("no such unit");
+}
+
+// Completes "TEXT is ...".
+std::string describe_wanted(Unit unit, uint64_t max) {
+  switch (unit) {
+    case Unit::kNone:
+      return fmt::format("no number from 0 to {}", max);
+    case Unit::kBytes:
+    case Unit::kBytesPerSecond:
+      return fmt::format("no size{}: give bytes, or a number with a unit, such as 64MiB or 1.5GB",
+                         max == UINT64_MAX ? "" : fmt::format(" of up to {} bytes", max));
+    case Unit::kMilliseconds:
+      return fmt::format(
+          "no time of up to {}: give milliseconds, or use the units d, h, m, s and ms, as in 30s "
+          "or 1h30m",
+          format_duration_ms(max));
+    case Unit::kMicroseconds:
+      return fmt::format(
+          "no time of up to {}: give microseconds, or a number with a unit, such as 400us or 2ms",
+          format_duration_ms(max / 1000));
+    case Unit::kDays:
+      return "no whole number of days, such as 7d";
+  }
+  DRUMLIN_UNREACHABLE("no such unit");
 }
 
 }  // namespace
 
-std::string_view unit_of(std::string_view setting) {
+Unit unit_of(std::string_view setting) {
+  if (setting.ends_with("bytes_per_s")) return Unit::kBytesPerSecond;
   if (setting.ends_with("_bytes") || setting.find("bytes_") != std::string_view::npos)
-    return "bytes";
-  if (setting.ends_with("_ms")) return "milliseconds";
-  return setting.ends_with("_us") ? "microseconds" : "";
+    return Unit::kBytes;
+  if (setting.ends_with("_ms")) return Unit::kMilliseconds;
+  if (setting.ends_with("_days")) return Unit::kDays;
+  return setting.ends_with("_us") ? Unit::kMicroseconds : Unit::kNone;
 }
 
-std::string invalid_number_message(std::string_view text, std::string_view unit, uint64_t max) {
-  const std::string of = unit.empty() ? "" : fmt::format(" of {}", unit);
-  const std::optional<uint64_t> number = parse_with_unit(text, unit);
-  if (number && *number <= max)
-    return fmt::format("\"{}\" is no number{}: give {}", text, of, *number);
-  return fmt::format("\"{}\" is no number{} from 0 to {}", text, of, max);
+Result<uint64_t> parse_amount(std::string_view text, Unit unit, uint64_t max) {
+  const std::optional<uint64_t> amount = parse_in_unit(text, unit);
+  if (amount && *amount <= max) return *amount;
+  return Status(Code::kInvalidArgument,
+                fmt::format("\"{}\" is {}", text, describe_wanted(unit, max)));
 }
 
 std::optional<uint64_t> parse_bytes(std::string_view text) {

@@ -12,8 +12,9 @@ namespace {
 constexpr std::string_view kHead =
     R"(# Settings
 
-Every setting, its default and its limits. Sizes are in bytes and times in milliseconds
-unless the name says otherwise.
+Every setting, its default and its limits. Sizes and times take a
+[unit](CONFIGURING.md#sizes-and-times), as in `"256MiB"` and `"30s"`. Without one they are bytes
+and milliseconds, unless the name says otherwise.
 
 | to set `ports.s3` | write |
 |---|---|
@@ -38,7 +39,8 @@ std::string format_limit(uint64_t limit, bool is_size) {
 
 // The sentence that follows the help text; empty if the setting has no range.
 std::string format_range(const node::Setting& setting) {
-  const bool is_size = unit_of(setting.name) == "bytes";
+  const Unit unit = unit_of(setting.name);
+  const bool is_size = unit == Unit::kBytes || unit == Unit::kBytesPerSecond;
   const std::string min = format_limit(setting.range.min, is_size);
   if (setting.range.max != UINT64_MAX) {
     return fmt::format(" {} to {}.", min, format_limit(setting.range.max, is_size));

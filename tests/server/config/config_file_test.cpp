@@ -16,20 +16,66 @@ std::string refusal(std::string_view text) {
   return status.message();
 }
 
-TEST(ConfigFile, ANumberWithAUnitIsAnsweredWithTheOneThatWasMeant) {
+TEST(ConfigFile, SizesAndTimesTakeAUnitInEverySource) {
+  Settings settings;
+  std::vector<std::string> unknown;
+  ASSERT_TRUE(apply_toml("[limits]\nbody_bytes_in_flight = \"256MiB\"", "file", settings).ok());
+  ASSERT_TRUE(
+      apply_environment({{"DRUMLIN_CLUSTER_DEAD_AFTER_MS", "1h30m"}}, settings, unknown).ok());
+  ASSERT_TRUE(apply_setting("limits.scrub_bytes_per_s", "1.5 MB/s", settings).ok());
+  EXPECT_EQ(settings.config.limits.body_bytes_in_flight, 256U << 20U);
+  EXPECT_EQ(settings.config.dead_after, 90min);
+  EXPECT_EQ(settings.config.limits.scrub_bytes_per_s, 1'500'000U);
+  for (const auto& [text, us] : {std::pair("250", 250U), std::pair("250us", 250U),
+                                 std::pair("0.4ms", 400U), std::pair("1s5ms", 1'005'000U)}) {
+    ASSERT_TRUE(apply_setting("storage.group_commit_wait_us", text, settings).ok()) << text;
+    EXPECT_EQ(settings.config.wal_gather_us, us);
+  }
+}
+
+TEST(ConfigFile, EverySizeAndTimeTakesAUnit) {
+  for (const std::string& name : setting_names()) {
+    Settings settings;
+    if (name.ends_with("_days")) {
+      EXPECT_TRUE(apply_setting(name, "7d", settings).ok()) << name;
+      EXPECT_EQ(describe(settings).at(name), "7") << name;
+    }
+    const bool is_size = name.find("bytes") != std::string::npos;
+    if (!is_size && !name.ends_with("_ms")) continue;
+    EXPECT_TRUE(apply_setting(name, is_size ? "2KiB" : "2s", settings).ok()) << name;
+    EXPECT_EQ(describe(settings).at(name), is_size ? "2048" : "2000") << name;
+    EXPECT_FALSE(apply_setting(name, is_size ? "2s" : "2KiB", settings).ok()) << name;
+  }
+}
+
+TEST(ConfigFile, AnInvalidAmountIsAnsweredWithWhatIsWanted) {
   Settings settings;
   const auto said = [&](const char* name, const char* value) {
     return apply_setting(name, value, settings).message();
   };
-  EXPECT_EQ(said("storage.segment_bytes", "64MiB"),
-            "storage.segment_bytes: \"64MiB\" is no number of bytes: give 67108864");
-  EXPECT_EQ(said("limits.scrub_bytes_per_s", "1 g"),
-            "limits.scrub_bytes_per_s: \"1 g\" is no number of bytes: give 1073741824");
-  EXPECT_EQ(said("limits.request_timeout_ms", "5s"),
-            "limits.request_timeout_ms: \"5s\" is no number of milliseconds: give 5000");
-  EXPECT_EQ(
-      said("limits.request_timeout_ms", "soon"),
-      "limits.request_timeout_ms: \"soon\" is no number of milliseconds from 0 to 4294967295");
+  EXPECT_EQ(said("storage.chunk_bytes", "4GiB"),
+            "storage.chunk_bytes: \"4GiB\" is no size of up to 4294967295 bytes: give bytes, or a "
+            "number with a unit, such as 64MiB or 1.5GB");
+  EXPECT_EQ(said("timers.scrub_ms", "50d"),
+            "timers.scrub_ms: \"50d\" is no time of up to 49d17h2m47s295ms: give milliseconds, or "
+            "use the units d, h, m, s and ms, as in 30s or 1h30m");
+  EXPECT_EQ(said("cluster.shards", "1k"),
+            "cluster.shards: \"1k\" is no number from 0 to 4294967295");
+  for (const char* text : {"", "MiB", "-1MiB", "1.5", "1MiB/s", "9EiB"})
+    EXPECT_NE(said("storage.segment_bytes", text), "") << text;
+  for (const char* text : {"", "s", "-1s", "1.5", "0.5ms", "5 minutes"})
+    EXPECT_NE(said("limits.request_timeout_ms", text), "") << text;
+  for (const char* text : {"", "us", "ms", "0.5us", "2h"})
+    EXPECT_NE(said("storage.group_commit_wait_us", text), "") << text;
+}
+
+TEST(ConfigFile, AnOriginForBucketsLosesItsSlash) {
+  Settings settings;
+  settings.config.access_key = "root";
+  settings.config.secret_key = "long enough";
+  ASSERT_TRUE(apply_setting("server.bucket_cors_origins", "https://*.example/", settings).ok());
+  ASSERT_TRUE(settings.config.validate().ok());
+  EXPECT_EQ(settings.config.bucket_cors_origins, std::vector<std::string>{"https://*.example"});
 }
 
 TEST(ConfigFile, ReadsEverySection) {

@@ -13,6 +13,7 @@ Returns JSON: `settings` has those that the values do not name, and `lacking` th
 {{- $mib := 1048576 -}}
 {{- $given := dict -}}
 {{- range $name, $value := $.Values.settings -}}
+{{- if and (kindIs "string" $value) (contains "bytes" $name) }}{{ $value = include "drumlin.size" $value | int64 }}{{ end -}}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $given $name $value }}{{ end -}}
 {{- end -}}
 
@@ -51,4 +52,15 @@ left for connections. */ -}}
 {{- $lacking = max 0 (div (add (sub $needed $request) $mib -1) $mib) -}}
 {{- end -}}
 {{ dict "settings" $chosen "lacking" $lacking | toJson }}
+{{- end }}
+
+{{/* The bytes of a setting such as 256MiB. Unlike in a quantity of Kubernetes, M is 2^20, and only MB is 10^6. */}}
+{{- define "drumlin.size" -}}
+{{- $text := . | lower | nospace | trimSuffix "/s" -}}
+{{- $unit := regexFind "[a-z]+$" $text -}}
+{{- $bytes := trimSuffix $unit $text | float64 -}}
+{{- range until (get (dict "k" 1 "m" 2 "g" 3 "t" 4 "p" 5 "e" 6) (trunc 1 $unit) | int) -}}
+{{- $bytes = mulf $bytes (ternary 1000 1024 (regexMatch "^.b$" $unit)) -}}
+{{- end -}}
+{{ int64 $bytes }}
 {{- end }}
