@@ -15,8 +15,9 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-API = os.environ["DRUMLIN_API"]
-KEYS = os.environ["DRUMLIN_ACCESS_KEY"] + ":" + os.environ["DRUMLIN_SECRET_KEY"]
+VARIABLES = ("DRUMLIN_API", "DRUMLIN_ACCESS_KEY", "DRUMLIN_SECRET_KEY")
+API = os.environ.get("DRUMLIN_API", "")
+KEYS = os.environ.get("DRUMLIN_ACCESS_KEY", "") + ":" + os.environ.get("DRUMLIN_SECRET_KEY", "")
 
 Json = dict[str, typing.Any]
 
@@ -75,10 +76,12 @@ class Cache:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, epilog=f"It reads {', '.join(VARIABLES)}.")
     parser.add_argument("namespace")
     parser.add_argument("prefix", nargs="?", default="")
     options = parser.parse_args()
+    if missing := [name for name in VARIABLES if not os.environ.get(name)]:
+        parser.error(f"set {', '.join(missing)} in the environment")
     cache = Cache(options.namespace, options.prefix)
     while True:
         print(json.dumps({key: value.decode(errors="replace") for key, value in cache.values.items()}), flush=True)

@@ -18,8 +18,9 @@ import urllib.error
 import urllib.request
 import uuid
 
-API = os.environ["DRUMLIN_API"]
-KEYS = os.environ["DRUMLIN_ACCESS_KEY"] + ":" + os.environ["DRUMLIN_SECRET_KEY"]
+VARIABLES = ("DRUMLIN_API", "DRUMLIN_ACCESS_KEY", "DRUMLIN_SECRET_KEY")
+API = os.environ.get("DRUMLIN_API", "")
+KEYS = os.environ.get("DRUMLIN_ACCESS_KEY", "") + ":" + os.environ.get("DRUMLIN_SECRET_KEY", "")
 
 
 def call(method: str, path: str, body: str = "", headers: dict[str, str] | None = None,
@@ -86,11 +87,13 @@ def write_if_locked(namespace: str, token: int, key: str, value: str) -> bool:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, epilog=f"It reads {', '.join(VARIABLES)}.")
     parser.add_argument("namespace", help="is created if it does not exist")
     parser.add_argument("--ttl", type=float, default=5, help="seconds for which the lock outlasts its holder")
     parser.add_argument("--turns", type=int, default=3, help="how often to take the lock")
     options = parser.parse_args()
+    if missing := [name for name in VARIABLES if not os.environ.get(name)]:
+        parser.error(f"set {', '.join(missing)} in the environment")
     call("PUT", f"/v1/kv/{options.namespace}")
     for _ in range(options.turns):
         with lock(options.namespace, "lock", options.ttl) as token:

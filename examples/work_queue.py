@@ -20,6 +20,7 @@ import urllib.request
 import uuid
 from typing import Any
 
+VARIABLES = ("DRUMLIN_API", "DRUMLIN_ACCESS_KEY", "DRUMLIN_SECRET_KEY")
 QUEUE = "jobs"
 GROUP = "/v1/consumers/workers"
 
@@ -72,6 +73,8 @@ def main() -> None:
     parser.add_argument("jobs", nargs="*")
     parser.add_argument("--lease", type=int, default=30, help="seconds until the job of a dead worker runs again")
     arguments = parser.parse_args()
+    if missing := [name for name in VARIABLES if not os.environ.get(name)]:
+        parser.error(f"set {', '.join(missing)} in the environment")
 
     # Both can be repeated. The group must exist before the first job is written.
     call("PUT", f"/v1/kv/{QUEUE}")

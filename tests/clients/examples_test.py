@@ -42,6 +42,16 @@ class Example:
         return [int(token) for token in re.findall(rf"token (\d+): {verb}", "".join(self.lines))]
 
 
+class WithoutEnvironment(unittest.TestCase):
+    def test_help_works_and_a_start_names_what_is_missing(self) -> None:
+        for name in ("lock.py", "cache.py", "work_queue.py"):
+            for argument, code in (("--help", 0), ("work", 2)):
+                done = subprocess.run([sys.executable, os.path.join(ROOT, "examples", name), argument], env={},
+                                      capture_output=True, text=True, timeout=60, check=False)
+                self.assertEqual(done.returncode, code, done.stderr)
+                self.assertIn("DRUMLIN_SECRET_KEY", done.stdout + done.stderr)
+
+
 class Examples(WorldTest):
     NODES = 3
     TLS = False

@@ -112,6 +112,24 @@ class Commands(WorldTest):
         self.name = "absent"
         self.assertIn("no namespace", self.kv("lock", "l", "--", "true", code=1))
 
+    def test_a_duration_without_a_unit_gets_a_warning(self) -> None:
+        for words, warning in (
+                (["put", "k", "v", "--ttl", "3600000"],
+                 "--ttl 3600000 has no unit, and means milliseconds; write --ttl 1h"),
+                (["get", "k", "--wait", "30"], "--wait 30 has no unit, and means seconds; write --wait 30s"),
+                (["lock", "l", "--timeout", "90", "--", "true"],
+                 "--timeout 90 has no unit, and means seconds; write --timeout 1m30s"),
+                (["put", "k", "v", "--ttl", "1h"], ""), (["get", "k", "--wait", "0"], "")):
+            done = subprocess.run(self.command(*words), capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual((done.returncode, done.stderr), (0, warning and f"drumlin: warning: {warning}\n"))
+
+    def test_watch_follows_a_prefix(self) -> None:
+        cursor = json.loads(self.kv("list", "--cursor"))["cursor"]
+        self.kv("put", "other", "red")
+        self.kv("put", "app/color", "blue")
+        watcher = self.start(self.command("watch", "app/", "--values", "--after", cursor))
+        self.assertRegex(watcher.stdout.readline(), r'written +"app/color" .* = "blue"')
+
     def test_holders_exclude_each_other_and_tokens_grow(self) -> None:
         log = self.enterContext(tempfile.NamedTemporaryFile("r"))
         script = f"echo $DRUMLIN_LOCK_TOKEN >> {log.name}; sleep 0.1; echo $DRUMLIN_LOCK_TOKEN >> {log.name}"

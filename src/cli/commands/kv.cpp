@@ -17,11 +17,17 @@ struct KvFlags {
   std::string value;
 };
 
-// Turns a duration into milliseconds, from `min_ms` to a hundred years.
-CLI::Validator duration_in_ms(uint64_t bare_unit_ms, uint64_t min_ms) {
-  const auto convert = [bare_unit_ms, min_ms](std::string& text) {
+// Turns a duration into milliseconds, from `min_ms` to a hundred years. A number without a unit
+// gets a warning, because it is milliseconds for some flags and seconds for others.
+CLI::Validator duration_in_ms(const char* flag, uint64_t bare_unit_ms, uint64_t min_ms) {
+  const auto convert = [flag, bare_unit_ms, min_ms](std::string& text) {
     constexpr uint64_t kMaxMs = 3'153'600'000'000;
     const auto ms = parse_duration_ms(text, bare_unit_ms);
+    if (ms.value_or(0) > 0 && !parse_duration_ms(text, 0)) {
+      std::fprintf(stderr, "drumlin: warning: %s %s has no unit, and means %s; write %s %s\n", flag,
+                   text.c_str(), bare_unit_ms == 1 ? "milliseconds" : "seconds", flag,
+                   format_duration_ms(*ms).c_str());
+    }
     if (!ms || *ms < min_ms || *ms > kMaxMs) {
       return "give a duration such as 30s, 5m or 1h30m, from " + format_duration_ms(min_ms) +
              " to " + format_duration_ms(kMaxMs);
@@ -46,11 +52,11 @@ void add_lock(CLI::App& kv, Arguments& args, LockCommand& own) {
   add_argument(lock, "KEY", own.key, "the name of the lock");
   lock.add_option("COMMAND", own.command, "after --: the program and its arguments")->type_name("");
   lock.add_option("--ttl", own.ttl_ms, "how long the lock outlasts a crash; default: 20s")
-      ->transform(duration_in_ms(1, 1000))
+      ->transform(duration_in_ms("--ttl", 1, 1000))
       ->type_name("DURATION");
   CLI::Option* const timeout =
       lock.add_option("--timeout", own.timeout_ms, "wait at most this long for the lock")
-          ->transform(duration_in_ms(1000, 0))
+          ->transform(duration_in_ms("--timeout", 1000, 0))
           ->type_name("DURATION");
   lock.add_flag_callback(
           "--no-wait", [&own] { own.timeout_ms = 0; }, "give up if another client holds the lock")
@@ -82,14 +88,14 @@ void add_list_options(CLI::App& list, Arguments& args, KvCommand& own) {
       ->check(CLI::PositiveNumber)
       ->type_name("N");
   list.add_flag("--cursor", own.cursor,
-                "print JSON Lines, ending with a cursor for `drumlin watch --kv --after`");
+                "print JSON Lines, ending with a cursor for `drumlin kv watch --after`");
 }
 
 void add_get_options(CLI::App& get, KvCommand& own) {
   get.get_option("KEY")->required();
   CLI::Option* const wait =
       get.add_option("--wait", own.wait_ms, "wait this long for the key to exist, such as 30s")
-          ->transform(duration_in_ms(1000, 0))
+          ->transform(duration_in_ms("--wait", 1000, 0))
           ->type_name("DURATION");
   get.add_option("--changed-from", own.changed_from,
                  "wait until the key no longer has this version (see list --json)")
@@ -111,10 +117,35 @@ constexpr const char* kKvExamples =
     "values\n"
     "  drumlin kv txn bank '{\"writes\": [{\"key\": \"a\", \"value\": \"1\"},\n"
     "      {\"key\": \"b\", \"value\": \"2\"}]}'          write both, or neither\n"
+    "  drumlin kv watch settings --values          print the changes as they happen\n"
     "  drumlin kv add stats visits 1               add to a counter\n"
     "  drumlin kv lock jobs backup -- ./backup.sh  run a command while holding a lock\n"
     "  drumlin kv delete settings color            remove a key\n"
     "  drumlin kv delete settings                  remove the namespace, if it is empty\n";
+
+void add_watch_cursor(CLI::App& watch, WatchCommand& own) {
+  watch
+      .add_option("--after", own.after, "begin after this cursor, which --json prints as \"next\"")
+      ->type_name("CURSOR");
+}
+
+// `drumlin watch --kv`, with the arguments of `kv list`.
+void add_kv_watch(CLI::App& kv, Arguments& args) {
+  WatchCommand& own = args.make<WatchCommand>();
+  std::string& prefix = args.make<std::string>();
+  CLI::App& watch = add_json_command(kv, "watch", "print the changes of a namespace as they happen",
+                                     args, [&](const Settings& s, bool json) {
+                                       own.of_namespace = true;
+                                       own.json = json;
+                                       if (!prefix.empty()) own.what += "/" + prefix;
+                                       return run_watch(s, own);
+                                     });
+  watch.footer(kKvExamples);
+  add_argument(watch, "NAMESPACE", own.what, "an existing namespace");
+  watch.add_option("PREFIX", prefix, "only the keys with this prefix")->type_name("");
+  watch.add_flag("--values", own.values, "include the values");
+  add_watch_cursor(watch, own);
+}
 
 // `kv` with its verbs.
 void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
@@ -153,8 +184,8 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
   counter.get_option("KEY")->required();
   add_argument(counter, "VALUE", own.value, "such as 1, -5 or 0.25");
   for (CLI::App* const write : {&put, &counter}) {
-    write->add_option("--ttl", own.command.ttl_ms, "time to live, such as 30s, or milliseconds")
-        ->transform(duration_in_ms(1, 1))
+    write->add_option("--ttl", own.command.ttl_ms, "time to live, such as 30s or 7d")
+        ->transform(duration_in_ms("--ttl", 1, 1))
         ->type_name("DURATION");
   }
   for (const auto& [verb, help] :
@@ -188,6 +219,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
       ->type_name("PREFIX");
   add_list_options(add("list", "print the keys of a namespace in order, one per line", "PREFIX"),
                    args, own.command);
+  add_kv_watch(kv, args);
   add_lock(kv, args, args.make<LockCommand>());
   add("create", "create a namespace", nullptr)
       .add_option("--partitions", own.command.partitions,
@@ -210,9 +242,7 @@ void add_watch(CLI::App& app, Arguments& args, WatchCommand& own) {
   CLI::Option* const kv =
       watch.add_flag("--kv", own.of_namespace, "watch a key-value namespace instead of a bucket");
   watch.add_flag("--values", own.values, "include the values")->needs(kv);
-  watch
-      .add_option("--after", own.after, "begin after this cursor, which --json prints as \"next\"")
-      ->type_name("CURSOR");
+  add_watch_cursor(watch, own);
 }
 
 }  // namespace
