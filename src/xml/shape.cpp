@@ -89,7 +89,11 @@ class TreeReader {
       }
     }
     if (element.children.size() < content->max_children) return std::nullopt;
-    return XmlError{fmt::format("{} has too many elements {}.", element.name, name)};
+    // max_children has room for the single elements, which the limit of a list does not count.
+    const bool has_singles = !content->repeated.empty() && !content->once.empty();
+    const size_t singles = has_singles ? split(content->once, ' ').size() : 0;
+    return XmlError{fmt::format("{} has too many elements {}: the limit is {}.", element.name, name,
+                                content->max_children - singles)};
   }
 
   MaybeError start(std::string_view tag) {

@@ -191,6 +191,23 @@ class LifecycleOnOneNode(WithUsers):
                               LifecycleConfiguration={"Rules": [{"Status": "Enabled", **rule}]})
         self.rules({"ID": "\u00e4" * 255, **keeps(101)})  # more than Amazon takes
 
+    def test_limits_of_rules_are_named(self) -> None:
+        def rules(count: int, prefix_bytes: int, **more: object) -> list[Rule]:
+            return [{"Status": "Enabled", "Prefix": str(n).ljust(prefix_bytes, "x"), **more} for n in range(count)]
+
+        for count, prefix_bytes, code, limit in ((1001, 1, "MalformedXML", "Rule: the limit is 1000."),
+                                                 (300, 1000, "EntityTooLarge", "at most 256 KiB")):
+            answer = self.assert_error(
+                code, 400, self.s3.put_bucket_lifecycle_configuration, **self.at,
+                LifecycleConfiguration={"Rules": rules(count, prefix_bytes, Expiration={"Days": 1})})
+            self.assertIn(limit, answer["Error"]["Message"])
+        for count, prefix_bytes, code, limit in ((1001, 1, "MalformedXML", "Rule: the limit is 1000."),
+                                                 (150, 1000, "EntityTooLarge", "at most 128 KiB")):
+            answer = self.assert_error(
+                code, 400, self.s3.put_bucket_replication, **self.at,
+                ReplicationConfiguration={"Role": "", "Rules": rules(count, prefix_bytes, Destination={"Bucket": "b"})})
+            self.assertIn(limit, answer["Error"]["Message"])
+
     def test_wrong_documents(self) -> None:
         self.assert_error("NoSuchLifecycleConfiguration", 404, self.s3.get_bucket_lifecycle_configuration, **self.at)
         good = {"ID": "a", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}

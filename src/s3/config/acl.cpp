@@ -132,7 +132,8 @@ Outcome<std::string> read_acl_document(const Context& context, std::string_view 
     DRUMLIN_S3_ASSIGN(const AclGrant read, read_grant_element(owners, grant));
     grants.push_back(read);
   }
-  if (grants.size() > kMaxGrants) return malformed_acl();
+  if (grants.size() > kMaxGrants)
+    return Error(ErrorCode::kMalformedAcl, "An ACL has at most 100 grants.");
   return auth::acl_text(grants);
 }
 

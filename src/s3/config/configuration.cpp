@@ -1,6 +1,8 @@
 // Configurations of buckets and objects. About what is not set, or cannot be, the answer is Amazon's for
 // a bucket or object without it: clients ask for many of these on their way (s3cmd info, rclone,
 // Terraform).
+#include <fmt/format.h>
+
 #include "s3/body/body.h"
 #include "s3/config/acl.h"
 #include "s3/config/subresources.h"
@@ -86,7 +88,15 @@ Outcome<Response> put_configuration(Context& context, const Request& request) {
   const BucketSetting& setting = requested_setting(request.target);
   // An access control list may be in the headers alone.
   const bool has_body = setting.name != shard::kAclItem;
-  DRUMLIN_S3_ASSIGN(const BodyPlan plan, plan_body(request, setting.max_bytes, has_body));
+  auto planned = plan_body(request, setting.max_bytes, has_body);
+  if (!planned.ok() && planned.error().code == ErrorCode::kEntityTooLarge) {
+    Error error = std::move(planned).error();
+    error.message = fmt::format(
+        "The {} configuration of a bucket has at most {} KiB. Use fewer or shorter entries.",
+        setting.name, setting.max_bytes >> 10);
+    return error;
+  }
+  DRUMLIN_S3_ASSIGN(const BodyPlan plan, std::move(planned));
   DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, context.deadline()));
   DRUMLIN_S3_ASSIGN(const Body body, read_body(context, request, plan));
   DRUMLIN_S3_ASSIGN(const auto done, configure(context, request, setting, body.bytes));

@@ -107,6 +107,15 @@ Status ArchiveReader::detect_format() {
     return {Code::kUnsupported,
             fmt::format("the archive is compressed or encoded: use `{} FILE | drumlin import`",
                         converter)};
+  } else if (first != std::string_view::npos && start[first] == '[') {
+    return {Code::kUnsupported,
+            "the file is a JSON array, but an import takes JSON Lines, with one object such as "
+            "{\"key\": \"color\", \"value\": \"blue\"} on each line: for an array of these, use "
+            "`jq -c '.[]' FILE | drumlin import`"};
+  } else if (start.starts_with("PK\x03\x04")) {
+    return {Code::kUnsupported,
+            "the archive is a ZIP file: unpack it, and use `tar -c -C DIRECTORY . | drumlin import "
+            "--into BUCKET`"};
   } else {
     return {Code::kCorrupt, "the archive is neither tar nor JSON Lines, or its start is damaged"};
   }

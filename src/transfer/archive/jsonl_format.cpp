@@ -10,6 +10,7 @@
 
 #include "base/hash/digest.h"
 #include "base/search.h"
+#include "base/text/text.h"
 #include "base/text/utf8.h"
 #include "transfer/archive/format.h"
 #include "transfer/text.h"
@@ -129,6 +130,11 @@ class JsonlDecoder final : public Decoder {
       terminated_ = text.ends_with('\n');
       if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
       if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) continue;
+      if (terminated_ && trim(text, " \t\r\n") == "{") {
+        return Status(Code::kCorrupt,
+                      "an object continues on the next line, but JSON Lines has each on one line: "
+                      "use `jq -c . FILE | drumlin import`");
+      }
       auto parsed = parse_json_object(text);
       if (!parsed.ok() && !terminated_) return parsed.status().with_context("it is truncated");
       DRUMLIN_ASSIGN(line_, std::move(parsed));
