@@ -25,6 +25,7 @@ struct Settings {
   uint16_t s3_port = 0;
   Duration lifecycle_day = 24h;
   std::vector<std::string> webhooks = {};  // the names that buckets may send events to
+  bool encrypts = false;                   // objects of buckets without a setting for that
 };
 
 }  // namespace drumlin::api

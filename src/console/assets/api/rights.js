@@ -14,6 +14,8 @@ import { get, unless } from "./http.js";
  *   folders inside it that the user may list, as whole prefixes such as "home/alice/". A page goes
  *   straight to a single one, and shows several as folders.
  * @property {string[]} webhooks and brokers, to which the user may have the bucket send its events
+ * @property {boolean} [encryptsByDefault] whether buckets without a setting are encrypted; unknown
+ *   unless the user may read this bucket's
  */
 
 /**
@@ -26,13 +28,17 @@ import { get, unless } from "./http.js";
 export async function getRights({ bucket, namespace, prefix, key }) {
   const query = { bucket, namespace, ...(key === undefined ? { prefix } : { key }) };
   const service = bucket === undefined ? "kv" : "s3";
-  /** @type {Record<string, string[] | undefined> | undefined} */
+  /**
+   * @type {{ actions?: string[], actions_below?: string[], prefixes?: string[],
+   *   webhooks?: string[], encrypts_by_default?: boolean } | undefined}
+   */
   const found = await unless(get("/v1/rights", query), 400, 404);
   return {
     may: (action) => found?.actions?.includes(`${service}:${action}`) ?? true,
     mayBelow: (action) => found?.actions_below?.includes(`${service}:${action}`) ?? true,
     prefixes: found?.prefixes ?? [],
     webhooks: found?.webhooks ?? [],
+    encryptsByDefault: found?.encrypts_by_default,
   };
 }
 

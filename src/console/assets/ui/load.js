@@ -19,6 +19,7 @@ const OVERDUE_MS = 8000;
  * @property {number} [every] milliseconds between refreshes while the tab is visible
  * @property {string} [watch] when this changes, the data is fetched again
  * @property {boolean} [quiet] nothing is shown until the data is there
+ * @property {T} [initial] is shown until the data is there
  */
 
 /**
@@ -78,7 +79,10 @@ class Load extends Component {
   }
 
   render() {
-    const { loaded, error } = this.state;
+    const { initial } = this.props;
+    const { error } = this.state;
+    const waiting = initial !== undefined && !error;
+    const loaded = this.state.loaded ?? (waiting ? { data: initial, time: 0 } : undefined);
     if (loaded) {
       return h("div.load",
         error ? outdated(loaded.time, error) : null,
@@ -118,6 +122,6 @@ function failure(error, retry) {
  * @template T
  * @param {() => Promise<T>} fetch
  * @param {LoadProps<T>["view"]} view
- * @param {{ every?: number, watch?: string, quiet?: boolean }} [options]
+ * @param {{ every?: number, watch?: string, quiet?: boolean, initial?: T }} [options]
  */
 export const load = (fetch, view, options) => component(Load, { fetch, view, ...options });

@@ -11,12 +11,15 @@ const MAX_SHOWN = 2;
 /**
  * @param {"good" | "bad"} tone
  * @param {string} text
+ * @returns {() => void} removes it early
  */
 export function toast(tone, text) {
   const region = /** @type {HTMLElement} */ (document.getElementById("toasts"));
   const element = render(h("div.toast", { class: tone }, icon(tone), h("span.name", text)), region);
   if (region.children.length > MAX_SHOWN) region.querySelector(".good")?.remove();
-  setTimeout(() => element.remove(), VISIBLE_MS[tone]);
+  const remove = () => element.remove();
+  setTimeout(remove, VISIBLE_MS[tone]);
+  return remove;
 }
 
 /**

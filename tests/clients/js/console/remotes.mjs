@@ -23,6 +23,9 @@ export async function remotes({ tab, ask, given: { bucket } }) {
   await tab.see(/Replication\s*Pending/, tab.card("Details"));
 
   await tab.go(`buckets/${bucket}/settings`);
+  await tab.see(/offsite\s*All objects\s*New versions and delete markers\s*On/, tab.card("Replication"));
+  await tab.see(/^Off\s*The cluster's default \(not encrypted\)$/, tab.card("Encryption"));
+  await tab.screenshot("replication");
   await tab.see("Objects after 30 days to COLD and older versions", tab.row("only-moves"));
   await tab.see(/^Nothing$/, tab.row("only-moves"));
   await tab.click("Edit rule only-moves");

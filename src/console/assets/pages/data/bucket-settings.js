@@ -3,12 +3,13 @@
 import { unless } from "../../api/http.js";
 import { getRights } from "../../api/rights.js";
 import { getVersioning, keyOf, s3, s3Url, setVersioning } from "../../api/s3.js";
+import { may as mayAdminister } from "../../api/session.js";
 import { h } from "../../lib/dom.js";
 import { date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { findAll, textOf } from "../../lib/xml.js";
 import { confirmDialog } from "../../ui/dialog.js";
-import { badge, body, button, card, columns, muted, row, stack } from "../../ui/elements.js";
+import { badge, body, button, card, columns, empty, muted, row, stack } from "../../ui/elements.js";
 import { load } from "../../ui/load.js";
 import { PAGE_SIZE, table } from "../../ui/table.js";
 import { act } from "../../ui/toast.js";
@@ -18,8 +19,20 @@ import { encryptionCard } from "../settings/encryption.js";
 import { lifecycleCard } from "../settings/lifecycle.js";
 import { notificationsCard } from "../settings/notifications.js";
 import { policyCard, publicReadingCard } from "../settings/policy.js";
+import { replicationCard } from "../settings/replication.js";
 import { bucketLockCard } from "./locks.js";
 import { tagsCard } from "./tags.js";
+
+/** Each brings a card or a button to the page. */
+const SHOWN_FOR = [
+  "GetBucketPolicy", "GetEncryptionConfiguration", "GetBucketVersioning",
+  "GetBucketObjectLockConfiguration", "GetBucketTagging", "GetLifecycleConfiguration",
+  "GetReplicationConfiguration", "GetBucketCORS", "GetBucketNotification",
+  "ListBucketMultipartUploads", "DeleteBucket",
+];
+
+/** @param {import("../../api/rights.js").Rights} rights in a bucket */
+export const offersSettings = ({ may }) => SHOWN_FOR.some(may) || mayAdminister("ViewUsage");
 
 /**
  * @param {string} bucket
@@ -83,18 +96,22 @@ export function bucketSettings(bucket) {
   const check = () => unless(s3("GET", s3Url({ bucket }, { location: "" })), 403);
   const fetch = () => Promise.all([getRights({ bucket }), check()]);
   return load(fetch, ([rights]) => {
-    const { may, mayBelow, webhooks } = rights;
+    const { may, mayBelow, webhooks, encryptsByDefault } = rights;
+    if (!offersSettings(rights)) {
+      return card({}, empty("shield", "You may not see this", "Your rights cover no setting."));
+    }
     return stack(
       columns(
         may("GetBucketPolicy") && publicReadingCard(bucket, rights),
         may("GetEncryptionConfiguration")
-          && encryptionCard(bucket, may("PutEncryptionConfiguration")),
+          && encryptionCard(bucket, may("PutEncryptionConfiguration"), encryptsByDefault),
         may("GetBucketVersioning") && versioningCard(bucket, may("PutBucketVersioning")),
         may("GetBucketObjectLockConfiguration")
           && bucketLockCard(bucket, may("PutBucketObjectLockConfiguration")),
         quotaCard("bucket", bucket),
         may("GetBucketTagging") && tagsCard({ bucket }, may("PutBucketTagging"))),
       may("GetLifecycleConfiguration") && lifecycleCard(bucket, may("PutLifecycleConfiguration")),
+      may("GetReplicationConfiguration") && replicationCard(bucket),
       may("GetBucketCORS") && corsCard(bucket, may("PutBucketCORS")),
       may("GetBucketNotification")
         && notificationsCard(bucket, may("PutBucketNotification"), webhooks),

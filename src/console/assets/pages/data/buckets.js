@@ -6,7 +6,7 @@ import { listBuckets, s3, s3Url, setVersioning } from "../../api/s3.js";
 import { count, date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { formDialog } from "../../ui/dialog.js";
-import { button, card, empty, itemLink, page, row, tabs } from "../../ui/elements.js";
+import { button, card, empty, itemLink, page, row } from "../../ui/elements.js";
 import { checkbox, field } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { namedTable } from "../../ui/table.js";
@@ -14,9 +14,10 @@ import { usageByName, usedBytes } from "../people/quota.js";
 import { bucketSettings } from "./bucket-settings.js";
 import { liveChanges } from "./changes.js";
 import { folderPage } from "./folder.js";
-import { bucketTabs, folderHref } from "./links.js";
+import { folderHref } from "./links.js";
 import { objectPage } from "./object.js";
 import { fetchPublicBuckets, publicBadge, publicMark, reachView } from "./reach.js";
+import { bucketTabs } from "./tabs.js";
 
 function createBucket() {
   formDialog({
@@ -79,13 +80,13 @@ export function bucketsSection({ path: [bucket, part], query }) {
   /** @type {Parameters<typeof page>[0]} */
   const head = { title: bucket, mark: publicMark(bucket), trail: [["Buckets", href(["buckets"])]] };
   if (part === "access") {
-    return page(head, tabs(bucketTabs(bucket), "Access"), reachView({ bucket }));
+    return page(head, bucketTabs(bucket, "Access"), reachView({ bucket }));
   }
   if (part === "changes") {
-    return page(head, tabs(bucketTabs(bucket), "Live changes"), liveChanges({ bucket }));
+    return page(head, bucketTabs(bucket, "Live changes"), liveChanges({ bucket }));
   }
   if (part === "settings") {
-    return page(head, tabs(bucketTabs(bucket), "Settings"), bucketSettings(bucket));
+    return page(head, bucketTabs(bucket, "Settings"), bucketSettings(bucket));
   }
   return folderPage(bucket, query.get("prefix") ?? "");
 }

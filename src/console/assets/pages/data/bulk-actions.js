@@ -2,12 +2,12 @@
 
 import { nameOfAll, startCopy, startDelete, startMove, startUndelete } from "../../api/bulk.js";
 import { getGeneralRights } from "../../api/rights.js";
-import { archiveUrl, downloadUrl, getVersioning, listBuckets } from "../../api/s3.js";
+import { downloadUrl, getVersioning, listBuckets } from "../../api/s3.js";
 import { h } from "../../lib/dom.js";
 import { moment, plural } from "../../lib/format.js";
 import { formDialog } from "../../ui/dialog.js";
 import { checkbox, field, select } from "../../ui/form.js";
-import { toast } from "../../ui/toast.js";
+import { downloadArchive } from "./archive.js";
 import { folderOf } from "./links.js";
 
 /** @import { Chosen } from "../../api/bulk.js" */
@@ -19,9 +19,6 @@ import { folderOf } from "./links.js";
  * @property {Chosen[]} items in that folder, at any depth
  * @property {() => void} [started]
  */
-
-/** Nodes take 32 KiB of address and headers by default. */
-const MAX_URL_LENGTH = 24000;
 
 /**
  * Undefined if the user may not read the setting.
@@ -47,24 +44,13 @@ function describe(items) {
   ].filter(Boolean).join(" and ");
 }
 
-/**
- * The attributes of a link to an archive. Its tab closes when the download begins, and otherwise
- * shows why the server has refused, which a failed download would hide.
- * @param {Folder} folder
- * @param {string[]} [names]
- */
-export const archiveLink = (folder, names) =>
-  ({ href: archiveUrl(folder, names), target: "_blank" });
-
 /** @param {Choice} choice */
 export function downloadChosen({ folder, items }) {
   const [{ kind, key, version }] = items;
-  const link = items.length === 1 && kind === "object"
-    ? { href: downloadUrl({ bucket: folder.bucket, key, version }), download: "" }
-    : archiveLink(folder, items.map((item) => item.key.slice(folder.prefix.length)));
-  if (link.href.length > MAX_URL_LENGTH) {
-    toast("bad", "These names are too long for one download. Select fewer, or the whole folder.");
-  } else Object.assign(document.createElement("a"), link).click();
+  if (items.length === 1 && kind === "object") {
+    const href = downloadUrl({ bucket: folder.bucket, key, version });
+    Object.assign(document.createElement("a"), { href, download: "" }).click();
+  } else downloadArchive(folder, items.map((item) => item.key.slice(folder.prefix.length)));
 }
 
 /**

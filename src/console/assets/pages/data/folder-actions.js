@@ -3,9 +3,9 @@
 import { h } from "../../lib/dom.js";
 import { button, iconButton, row } from "../../ui/elements.js";
 import { icon } from "../../ui/icons.js";
+import { archiveLink } from "./archive.js";
 import {
-  archiveLink, deleteChosen, downloadChosen, emptyBucket, relocateChosen, renameChosen,
-  undeleteChosen,
+  deleteChosen, downloadChosen, emptyBucket, relocateChosen, renameChosen, undeleteChosen,
 } from "./bulk-actions.js";
 import { deleteObject, downloadLink, shareObject, undeleteButton } from "./object-actions.js";
 

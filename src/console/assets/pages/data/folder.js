@@ -6,13 +6,14 @@ import { enqueue } from "../../api/uploads.js";
 import { currentRoute } from "../../lib/router.js";
 import { formDialog } from "../../ui/dialog.js";
 import { chooseFiles, dropZone } from "../../ui/drop-zone.js";
-import { button, card, itemLink, page, tabs } from "../../ui/elements.js";
+import { button, card, itemLink, page } from "../../ui/elements.js";
 import { field } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { folderBrowser } from "./folder-browser.js";
-import { bucketTabs, folderHref, folderTrail } from "./links.js";
+import { folderHref, folderTrail } from "./links.js";
 import { publicMark } from "./reach.js";
+import { bucketTabs } from "./tabs.js";
 
 /** @import { Folder } from "../../api/folder-listing.js" */
 /** @import { Rights } from "../../api/rights.js" */
@@ -81,6 +82,6 @@ export function folderPage(bucket, prefix) {
     mark: publicMark(bucket),
     trail,
     actions: !folder.time && load(fetchRights, additions, { quiet: true }),
-  }, tabs(bucketTabs(bucket), "Objects"), load(fetchRights, (rights) => content(folder, rights)));
+  }, bucketTabs(bucket, "Objects"), load(fetchRights, (rights) => content(folder, rights)));
   return folder.time ? whole : dropZone(`Drop to upload to ${bucket}/${prefix}`, upload, whole);
 }

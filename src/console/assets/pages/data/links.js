@@ -1,6 +1,5 @@
 // Addresses of the pages about one bucket or namespace.
 
-import { may } from "../../api/session.js";
 import { href } from "../../lib/router.js";
 
 /** @import { ObjectTarget } from "../../api/s3.js" */
@@ -40,23 +39,3 @@ export function folderTrail(bucket, prefix, shown) {
   }
   return trail;
 }
-
-/**
- * The tab that says who can reach it, for those who may see that.
- * @param {"buckets" | "namespaces"} section
- * @param {string} name
- * @returns {Link[]}
- */
-export const accessTab = (section, name) =>
-  (may("ViewUsers") ? [["Access", href([section, name, "access"])]] : []);
-
-/**
- * @param {string} bucket
- * @returns {Link[]}
- */
-export const bucketTabs = (bucket) => [
-  ["Objects", href(["buckets", bucket])],
-  ["Live changes", href(["buckets", bucket, "changes"])],
-  ...accessTab("buckets", bucket),
-  ["Settings", href(["buckets", bucket, "settings"])],
-];

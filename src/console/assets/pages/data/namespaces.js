@@ -6,15 +6,15 @@ import { bytes, count, date } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
 import { confirmDialog, formDialog } from "../../ui/dialog.js";
 import {
-  body, button, card, columns, empty, facts, itemLink, page, row, stack, tabs,
+  body, button, card, columns, empty, facts, itemLink, page, row, stack,
 } from "../../ui/elements.js";
 import { field, select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { PAGE_SIZE, paged, table } from "../../ui/table.js";
 import { quotaCard } from "../people/quota.js";
 import { liveChanges } from "./changes.js";
-import { accessTab } from "./links.js";
 import { reachView } from "./reach.js";
+import { namespaceTabs } from "./tabs.js";
 import { createValue, valuesCard } from "./values.js";
 
 /** @import { Namespace } from "../../api/types.js" */
@@ -95,20 +95,15 @@ export function namespacesSection({ path: [name, part] }) {
   if (name === undefined) return namespacesPage();
   /** @type {Parameters<typeof page>[0]} */
   const head = { title: name, trail: [["Namespaces", href(["namespaces"])]] };
-  /** @type {import("../../ui/elements.js").Link[]} */
-  const links = [
-    ["Values", href(["namespaces", name])],
-    ["Live changes", href(["namespaces", name, "changes"])],
-    ...accessTab("namespaces", name),
-    ["Settings", href(["namespaces", name, "settings"])],
-  ];
   if (part === "changes") {
-    return page(head, tabs(links, "Live changes"), liveChanges({ namespace: name }));
+    return page(head, namespaceTabs(name, "Live changes"), liveChanges({ namespace: name }));
   }
-  if (part === "access") return page(head, tabs(links, "Access"), reachView({ namespace: name }));
-  if (part === "settings") return page(head, tabs(links, "Settings"), settings(name));
+  if (part === "access") {
+    return page(head, namespaceTabs(name, "Access"), reachView({ namespace: name }));
+  }
+  if (part === "settings") return page(head, namespaceTabs(name, "Settings"), settings(name));
   const actions = load(() => getRights({ namespace: name }), ({ mayBelow }) => mayBelow("PutValue")
     && button("Add value", () => createValue(name), { icon: "plus", kind: "primary" }),
   { quiet: true });
-  return page({ ...head, actions }, tabs(links, "Values"), valuesCard(name));
+  return page({ ...head, actions }, namespaceTabs(name, "Values"), valuesCard(name));
 }

@@ -11,6 +11,8 @@ import { select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { withState } from "../../ui/state.js";
 
+/** @import { ObjectTarget } from "../../api/s3.js" */
+
 const TEXT_BYTES = 256 * 1024;
 const IMAGE_BYTES = 64 * 1024 * 1024;
 const PDF = "application/pdf";
@@ -26,6 +28,15 @@ const ENCODINGS = [
   ["windows-1255", "Hebrew (Windows-1255)"], ["windows-1256", "Arabic (Windows-1256)"],
   ["shift_jis", "Japanese (Shift JIS)"], ["euc-jp", "Japanese (EUC-JP)"],
   ["gb18030", "Chinese (GB 18030)"], ["big5", "Chinese (Big5)"], ["euc-kr", "Korean (EUC-KR)"],
+];
+
+/** @type {[type: string, start: RegExp][]} how files begin, in hexadecimal */
+const SIGNATURES = [
+  ["image/png", /^89504e470d0a1a0a/], ["image/jpeg", /^ffd8ff/], ["image/gif", /^474946383[79]61/],
+  ["image/webp", /^52494646.{8}57454250/], ["image/avif", /^00.{6}6674797061766966/],
+  ["audio/wav", /^52494646.{8}57415645/], ["audio/mpeg", /^4944330[234]00/],
+  ["audio/flac", /^664c6143[08]0/], ["audio/ogg", /^4f67675300/],
+  ["video/webm", /^1a45dfa3/], ["video/mp4", /^00.{6}66747970/], [PDF, /^255044462d/],
 ];
 
 const unavailable = () => empty("file", "No preview", "Download the object to open it.");
@@ -88,18 +99,6 @@ function decoded(data, size, type) {
 }
 
 /**
- * @param {string} url
- * @param {number} size
- * @param {string} type
- * @param {string} etag
- */
-function textPreview(url, size, type, etag) {
-  const headers = { Range: `bytes=0-${TEXT_BYTES - 1}` };
-  const fetch = async () => (await request("GET", url, { headers })).arrayBuffer();
-  return load(fetch, (data) => decoded(data, size, type), { watch: etag });
-}
-
-/**
  * Waits for the user, because a viewer does much with a file, and may take the keyboard's focus.
  * @param {string} src
  * @param {string} title
@@ -110,32 +109,32 @@ const pdfPreview = (src, title, etag) => withState({ shown: false }, ({ shown },
   : empty("file", "A PDF document", "Your browser's viewer shows it here.",
     button("Show PDF", () => update({ shown: true })))), `pdf ${etag}`);
 
+/** @param {ArrayBuffer} data the start of a file */
+function typeByContent(data) {
+  const start = [...new Uint8Array(data.slice(0, 12))]
+    .map((octet) => octet.toString(16).padStart(2, "0")).join("");
+  return SIGNATURES.find(([, signature]) => signature.test(start))?.[0];
+}
+
 /**
- * @param {import("../../api/s3.js").ObjectTarget} target
- * @param {Headers} headers
+ * @param {ObjectTarget} target
+ * @param {string} type of a PDF, an image, audio or video
+ * @param {number} size
+ * @param {string} etag
  */
-export function preview(target, headers) {
-  const size = Number(headers.get("content-length"));
-  const etag = headers.get("etag") ?? "";
-  const type = (headers.get("content-type") ?? "").toLowerCase();
+function mediaPreview(target, type, size, etag) {
   const [family] = type.split("/");
-  if (size === 0) return empty("file", "This object is empty");
-  if (headers.has("content-encoding") || (family === "image" && size > IMAGE_BYTES)) {
-    return unavailable();
-  }
+  if (family === "image" && size > IMAGE_BYTES) return unavailable();
   // The ETag in the URL keeps the browser from showing an earlier content from its cache.
-  const uncached = { "response-cache-control": `private, etag=${etag}` };
-  if (type.startsWith(PDF) || (type.endsWith("/octet-stream") && /\.pdf$/i.test(target.key))) {
+  const query = { "response-cache-control": `private, etag=${etag}` };
+  if (type.startsWith(PDF)) {
     // Whatever is stored by now, the frame gets it as a PDF.
     const asPdf = { "response-content-type": PDF, "response-content-disposition": "inline" };
     return navigator.pdfViewerEnabled
-      ? pdfPreview(s3Url(target, { ...uncached, ...asPdf }), target.key, etag)
+      ? pdfPreview(s3Url(target, { ...query, ...asPdf }), target.key, etag)
       : unavailable();
   }
-  if (!["image", "audio", "video"].includes(family)) {
-    return textPreview(s3Url(target), size, type, etag);
-  }
-  const src = s3Url(target, uncached);
+  const src = s3Url(target, { ...query, "response-content-type": type });
   return withState({ failed: false }, ({ failed }, update) => {
     if (failed) return unavailable();
     const onError = () => update({ failed: true });
@@ -143,4 +142,29 @@ export function preview(target, headers) {
       ? h("img", { src, alt: target.key, onError })
       : h(family, { src, controls: true, preload: "metadata", onError }));
   }, etag);
+}
+
+/**
+ * @param {ObjectTarget} target
+ * @param {Headers} headers
+ */
+export function preview(target, headers) {
+  const size = Number(headers.get("content-length"));
+  const etag = headers.get("etag") ?? "";
+  const type = (headers.get("content-type") ?? "").toLowerCase();
+  if (size === 0) return empty("file", "This object is empty");
+  if (headers.has("content-encoding")) return unavailable();
+  if (type.endsWith("/octet-stream") && /\.pdf$/i.test(target.key)) {
+    return mediaPreview(target, PDF, size, etag);
+  }
+  if (type.startsWith(PDF) || /^(image|audio|video)\//.test(type)) {
+    return mediaPreview(target, type, size, etag);
+  }
+  const range = { headers: { Range: `bytes=0-${TEXT_BYTES - 1}` } };
+  const fetch = async () => (await request("GET", s3Url(target), range)).arrayBuffer();
+  return load(fetch, (data) => {
+    // Many clients send no type, or a default one.
+    const found = !type.startsWith("text/") && typeByContent(data);
+    return found ? mediaPreview(target, found, size, etag) : decoded(data, size, type);
+  }, { watch: etag });
 }

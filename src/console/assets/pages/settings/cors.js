@@ -2,7 +2,7 @@
 
 import { h } from "../../lib/dom.js";
 import { findAll, textOf } from "../../lib/xml.js";
-import { row } from "../../ui/elements.js";
+import { badge, row } from "../../ui/elements.js";
 import { checkbox, field, fieldGroup, numberField } from "../../ui/form.js";
 import { rulesCard, withChildren } from "./rules.js";
 
@@ -18,6 +18,34 @@ const textsOf = (rule, name) => findAll(rule, name).map(({ textContent }) => tex
 
 /** @param {string} text origins or headers, which have neither commas nor spaces */
 const items = (text) => text.split(/[, ]/).filter(Boolean);
+
+/**
+ * The origin as browsers send it, which is how the server compares it: without a slash at the end,
+ * and for the web in lower case and without the scheme's own port.
+ * @param {string} text may have a *
+ * @returns {string | undefined} undefined if it has a path, or lacks the scheme
+ */
+function asBrowsersSend(text) {
+  const origin = text.endsWith("://") ? text : text.replace(/\/$/, "");
+  const wild = origin.includes("*");
+  if (!origin.includes("://")) {
+    return origin === "null" || (/^\*|^https?:?\*/.test(origin) && !origin.includes("/"))
+      ? origin
+      : undefined;
+  }
+  if (!/^[^/]+:\/\/[^/?#@]+$/.test(origin)) return undefined;
+  if (!/^https?:/i.test(origin)) return origin;
+  if (wild) return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2");
+  return URL.canParse(origin) ? new URL(origin).origin : undefined;
+}
+
+/** @param {string} text */
+function corrected(text) {
+  const origin = asBrowsersSend(text);
+  if (origin) return origin;
+  throw new Error(`"${text}" would never match. An origin has a scheme and a host, but no path, `
+    + "as in https://example.org.");
+}
 
 /**
  * @param {Element | undefined} rule
@@ -56,7 +84,7 @@ function write(values, rule) {
   if (methods.length === 0) throw new Error("Choose at least one method.");
   return ["CORSRule", withChildren(rule, {
     ID: [values.id || undefined],
-    AllowedOrigin: items(values.origins),
+    AllowedOrigin: items(values.origins).map(corrected),
     AllowedMethod: methods,
     AllowedHeader: items(values.headers),
     ExposeHeader: items(values.exposed),
@@ -66,6 +94,14 @@ function write(values, rule) {
 
 /** @type {(name: string) => (rule: Element) => import("../../lib/dom.js").Child} */
 const listOf = (name) => (rule) => h("span.name", textsOf(rule, name).join(", ") || "–");
+
+/** @param {Element} rule other clients can store any text as an origin */
+function originsOf(rule) {
+  const all = textsOf(rule, "AllowedOrigin");
+  const dead = all.filter((text) => asBrowsersSend(text) !== text);
+  return [h("span.name", all.filter((text) => !dead.includes(text)).join(", ")),
+    dead.length > 0 && row(badge("Never matches", "warn"), h("span.name", dead.join(", ")))];
+}
 
 /**
  * @param {string} bucket
@@ -86,7 +122,7 @@ export const corsCard = (bucket, editable) => rulesCard({
   none: "No rules.",
   editable,
   columns: [
-    ["Origins", listOf("AllowedOrigin"), "wrap"],
+    ["Origins", originsOf, "wrap"],
     ["Methods", listOf("AllowedMethod"), "wrap"],
     ["Request headers", listOf("AllowedHeader"), "wrap minor"],
   ],

@@ -9,11 +9,17 @@ import { checkbox, field, select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 import { withChildren } from "./rules.js";
 
-/** @type {[string, string][]} */
-const METHODS = [
-  ["", "The cluster's default"], ["AES256", "Cluster's key (SSE-S3)"],
-  ["aws:kms", "Named key (SSE-KMS)"],
-];
+/**
+ * @param {boolean | undefined} byDefault undefined: the node does not say
+ * @returns {[string, string][]}
+ */
+function methodsOf(byDefault) {
+  const effect = byDefault === undefined ? "" : ` (${byDefault ? "SSE-S3" : "not encrypted"})`;
+  return [
+    ["", `The cluster's default${effect}`], ["AES256", "Cluster's key (SSE-S3)"],
+    ["aws:kms", "Named key (SSE-KMS)"],
+  ];
+}
 
 /** @param {string} bucket */
 const fetchRule = async (bucket) =>
@@ -22,11 +28,12 @@ const fetchRule = async (bucket) =>
 /**
  * @param {string} bucket
  * @param {Element | undefined} rule
+ * @param {[string, string][]} methods
  */
-const edit = (bucket, rule) => formDialog({
+const edit = (bucket, rule, methods) => formDialog({
   title: "Encryption",
   fields: [
-    select("Method", "method", METHODS, {
+    select("Method", "method", methods, {
       value: textOf(rule, "SSEAlgorithm"), hint: "Objects that exist stay as they are.",
     }),
     field("Key name", "key", {
@@ -56,14 +63,17 @@ const edit = (bucket, rule) => formDialog({
 /**
  * @param {string} bucket
  * @param {boolean} editable
+ * @param {boolean | undefined} byDefault whether the cluster encrypts if the bucket has no setting
  */
-export const encryptionCard = (bucket, editable) => card(
+export const encryptionCard = (bucket, editable, byDefault) => card(
   { title: "Encryption", about: "Applies to new objects, unless their upload chooses." },
   load(() => fetchRule(bucket), (rule) => {
     const method = textOf(rule, "SSEAlgorithm");
     const key = textOf(rule, "KMSMasterKeyID");
+    const methods = methodsOf(byDefault);
+    const state = rule || byDefault ? badge("On", "good") : byDefault === false && badge("Off");
     return body(h("div.spread",
-      row(rule && badge("On", "good"), METHODS.find(([name]) => name === method)?.[1] ?? method,
+      row(state, methods.find(([name]) => name === method)?.[1] ?? method,
         key && h("span.mono.name", key)),
-      editable && button("Edit encryption", () => edit(bucket, rule), { kind: "small" })));
+      editable && button("Edit encryption", () => edit(bucket, rule, methods), { kind: "small" })));
   }));
