@@ -61,12 +61,15 @@ auto nats_operations(std::string_view input, size_t piece) {
 
 void kafka_answers(std::string_view input) {
   namespace kafka = notify::kafka;
-  check_kafka_answer(input, kafka::check_api_versions);
+  check_kafka_answer(input, kafka::parse_api_versions);
   check_kafka_answer(input, kafka::check_sasl_handshake);
   check_kafka_answer(input, kafka::parse_sasl_authenticate);
-  check_kafka_answer(input, kafka::parse_metadata);
-  check_kafka_answer(input, kafka::parse_produce);
-  if (const auto metadata = kafka::parse_metadata(input); metadata.ok()) {
+  for (int16_t version = kafka::kOldestProduce; version <= kafka::kProduce.version; ++version)
+    check_kafka_answer(input, [&](auto bytes) { return kafka::parse_produce(bytes, version); });
+  for (int16_t version = kafka::kOldestMetadata; version <= kafka::kMetadata.version; ++version) {
+    check_kafka_answer(input, [&](auto bytes) { return kafka::parse_metadata(bytes, version); });
+    const auto metadata = kafka::parse_metadata(input, version);
+    if (!metadata.ok()) continue;
     DRUMLIN_CHECK(!metadata->leaders.empty());
     for (const int32_t leader : metadata->leaders)
       DRUMLIN_CHECK(leader == -1 || metadata->brokers.contains(leader));

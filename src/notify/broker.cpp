@@ -70,6 +70,13 @@ Result<std::vector<BrokerUrl>> parse_broker_urls(const shard::Remote& remote) {
   return out;
 }
 
+std::vector<Endpoint> listed_servers(const shard::Remote& remote) {
+  const std::vector<BrokerUrl> urls = parse_broker_urls(remote).value();
+  std::vector<Endpoint> out(urls.size());
+  std::ranges::transform(urls, out.begin(), &BrokerUrl::endpoint);
+  return out;
+}
+
 Status check_broker(const shard::Remote& remote) {
   DRUMLIN_TRY(parse_broker_urls(remote).status());
   if (remote.topic.size() > kMaxTopicBytes)

@@ -21,6 +21,9 @@ struct BrokerUrl {
 // "kafka://HOST[:PORT]" or "kafka+tls://…", and the same for nats. kInvalidArgument.
 Result<std::vector<BrokerUrl>> parse_broker_urls(const shard::Remote& remote);
 
+// REQUIRES: check_broker().
+std::vector<Endpoint> listed_servers(const shard::Remote& remote);
+
 // kInvalidArgument unless addresses, topic and way of signing in are possible.
 Status check_broker(const shard::Remote& remote);
 

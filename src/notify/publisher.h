@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -11,7 +12,13 @@
 
 namespace drumlin::notify {
 
+class ServerList;
+
 inline constexpr Duration kPublishTime = 10s;  // of one call
+// A connection that has been idle for longer is not used: a firewall may have dropped it silently.
+inline constexpr Duration kMaxIdleTime = 20s;
+// The longest pause that a receiver can ask for, so that a wrong number does not stop it for good.
+inline constexpr Duration kLongestAskedPause = 15min;
 
 struct Message {
   std::string id;   // the same in all attempts
@@ -23,6 +30,8 @@ struct Published {
   size_t count = 0;  // number of accepted messages, from the first
   // Of the next one. kRefused: it concerns this message. Any other error concerns the receiver.
   Status failure = {};
+  // Set if the failure is only that the receiver works, but takes no more before this time.
+  std::optional<Instant> resume = {};
 };
 
 class Publisher {
@@ -36,6 +45,8 @@ class Publisher {
   virtual Published publish(std::span<const Message> messages) = 0;
   // Connects and signs in, without sending a message. Yields.
   virtual Status check() { return {}; }
+  // Null for a webhook.
+  virtual ServerList* servers() { return nullptr; }
   // Cancels the calls in progress.
   virtual void stop() = 0;
 };

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "base/hash/digest.h"
+#include "http/retry_after.h"
 
 namespace drumlin::notify {
 namespace {
@@ -38,6 +39,7 @@ Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::
   }
   http::Client& client = *connection->client;
   connection->busy = true;
+  if (runtime_.clock().now() >= connection->fresh_until) client.close();
   const bool reused = client.connected();
   const Instant deadline = after(runtime_.clock(), kPublishTime);
   auto response = client.request(head, body, deadline, kMaxAnswerBytes);
@@ -47,11 +49,14 @@ Result<http::Client::Response> Sender::post(const http::RequestHead& head, std::
     response = client.request(head, body, deadline, kMaxAnswerBytes);
   }
   connection->busy = false;
+  connection->fresh_until = after(runtime_.clock(), kMaxIdleTime);
   return response;
 }
 
 Status Sender::send(std::string_view id, std::string_view body) {
   if (dialer_.stopping().cancelled()) return {Code::kUnavailable, "the node stops"};
+  if (runtime_.clock().now() < paused_until_)
+    return {Code::kUnavailable, "the receiver is busy, and has asked for a pause by Retry-After"};
   const std::string seconds = std::to_string(unix_nanos(runtime_.clock().wall()) / 1'000'000'000);
   http::RequestHead head;
   head.method = "POST";
@@ -72,6 +77,11 @@ Status Sender::send(std::string_view id, std::string_view body) {
   (accepted ? delivered_ : failed_).Increment();
   if (accepted) return {};
   if (!response.ok()) return {Code::kUnavailable, response.status().message()};
+  if (is_outage(status)) {
+    const Duration pause =
+        http::retry_after(response->head.headers, runtime_.clock().wall(), kLongestAskedPause);
+    paused_until_ = std::max(paused_until_, after(runtime_.clock(), pause));
+  }
   return {is_outage(status) ? Code::kUnavailable : Code::kRefused,
           fmt::format("the receiver has answered {}{}", status,
                       status / 100 == 3 ? ", and redirects are not followed" : "")};

@@ -21,7 +21,8 @@ class Sender final : public Publisher {
   Sender(Runtime& runtime, observe::Metrics& metrics, Target target, DialSettings dial);
 
   // Makes one attempt. `id` is the same in all attempts of a message. kUnavailable: the receiver is
-  // down or busy; kRefused: it answered with another error. Yields.
+  // down or busy; kRefused: it answered with another error. Nothing is sent during a pause that the
+  // receiver has asked for by Retry-After. Yields.
   Status send(std::string_view id, std::string_view body);
 
   size_t batch_size() const override { return 1; }
@@ -32,6 +33,7 @@ class Sender final : public Publisher {
   struct Connection {
     std::unique_ptr<http::Client> client;
     bool busy = false;
+    Instant fresh_until{};
   };
   Result<http::Client::Response> post(const http::RequestHead& head, std::string_view body);
 
@@ -39,6 +41,7 @@ class Sender final : public Publisher {
   const Target target_;
   Dialer dialer_;
   std::list<Connection> connections_;
+  Instant paused_until_{};
   observe::Counter& delivered_;
   observe::Counter& failed_;
 };

@@ -10,7 +10,9 @@
 #include "auth/principal.h"
 #include "notify/record.h"
 #include "notify/rules.h"
+#include "notify/server_list.h"
 #include "remote/delivery_loop.h"
+#include "remote/named_servers.h"
 #include "remote/undelivered.h"
 #include "store/undelivered.h"
 
@@ -22,10 +24,11 @@ constexpr size_t kBatchBytes = 512U << 10U;  // half of what Kafka and NATS take
 boost::json::object message_of(const notify::Rule& rule, const notify::Source& source,
                                const feed::Change& change) {
   boost::json::object one = record(source, change, notify::KeyForm::kEncoded);
-  const std::string_view name = notify::event_name(*change.event);
+  const std::string_view name = rule.name_of(*change.event);
   one["s3"].as_object()["configurationId"] = rule.id;
   boost::json::object out;
   if (rule.is_minio()) {
+    one["eventName"] = name;
     out["EventName"] = name;
     out["Key"] = observe::json_safe(source.bucket + "/" + change.event->key);
   } else {
@@ -95,17 +98,36 @@ void report_gap(const Work& work) {
        {"changes", work.delivery.missed}});
 }
 
+// For a node that knows no other servers yet, or those that it knows may be out of date.
+void recall_servers(const Work& work) {
+  notify::ServerList* const servers = work.to->publisher->servers();
+  if (servers == nullptr) return;
+  if (!std::exchange(servers->recalled, true) || work.delivery.failures > 0)
+    recall_named_servers(work.c, *work.to);
+}
+
+// The delivery does not wait for it. After a failure, the next one tries again.
+void store_servers(const Work& work) {
+  const notify::ServerList* const servers = work.to->publisher->servers();
+  if (servers == nullptr || !servers->unstored) return;
+  work.c.runtime.spawn("named servers", [&c = work.c, to = work.to] {
+    if (!to->replaced.cancelled()) store_named_servers(c, *to).ignore();
+  });
+}
+
 }  // namespace
 
 Progress send_events(Work& work) {
   Context& c = work.c;
   const std::string& name = work.to->record.name;
   if (work.delivery.missed > 0) report_gap(work);
+  recall_servers(work);
   Messages messages(work);
   uint32_t failures = work.delivery.failures;
   while (work.has_time() && !messages.next().empty()) {
     const std::span<const notify::Message> batch = messages.next();
-    const auto [count, failure] = work.to->publisher->publish(batch);
+    const auto [count, failure, resume] = work.to->publisher->publish(batch);
+    store_servers(work);
     messages.skip(count);
     if (count > 0) failures = 0;
     if (work.to->version != 0) {
@@ -114,7 +136,9 @@ Progress send_events(Work& work) {
         bytes += each.body.size();
       c.count_sent(name, count, bytes);
     }
-    if (failure.ok()) continue;
+    if (resume)
+      c.runtime.sleep_until(std::min(*resume, work.round_end), &work.to->replaced).ignore();
+    if (failure.ok() || resume) continue;
     const bool gives_up = failure.is(Code::kRefused) && failures + 1 >= c.settings.attempts;
     c.observer.log.warn(
         "webhook",

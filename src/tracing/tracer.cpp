@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/text/ascii.h"
 #include "base/text/text.h"
+#include "http/retry_after.h"
 #include "tls/stream.h"
 
 namespace drumlin::tracing {
@@ -14,7 +16,13 @@ namespace {
 
 constexpr Duration kExportEvery = 1s;
 constexpr Duration kLongestExportPause = 30s;
-constexpr Duration kExportTimeout = 3s;  // a stop of the node waits for it
+constexpr Duration kLongestAskedPause = 15min;
+constexpr Duration kExportTimeout = 10s;  // the default of OpenTelemetry's exporters
+constexpr Duration kExportAtStop = 3s;    // a stop of the node waits for it
+constexpr Duration kMaxIdleTime = 20s;    // a firewall may drop an idle connection silently
+constexpr Duration kWarnEvery = 1min;
+// A collector that is only slow stores each attempt.
+constexpr int kUnansweredAttempts = 2;
 constexpr size_t kMaxKeptText = 512;
 constexpr size_t kSpansPerBatch = 2048;
 constexpr size_t kMaxCollectorAnswer = 64 << 10;
@@ -55,7 +63,10 @@ Tracer::Tracer(Runtime& runtime, observe::Observer observer, Settings settings, 
                                      "Traces that the collector has accepted")),
       dropped_(observer.metrics.counter(
           "drumlin_traces_dropped_total",
-          "Sampled traces that the collector has refused, or that did not fit the queue")) {}
+          "Sampled traces that the collector has refused, or that did not fit the queue")),
+      rejected_(observer.metrics.counter(
+          "drumlin_trace_spans_rejected_total",
+          "Spans that the collector has rejected, in batches that it has accepted")) {}
 
 void Tracer::add(const TracePtr& trace) {
   if (trace->took() >= settings_.slow) {
@@ -78,8 +89,19 @@ std::vector<TracePtr> Tracer::slow_requests() const {
   return slow_.with([](const auto& slow) { return std::vector(slow.begin(), slow.end()); });
 }
 
+void Tracer::note_warning(const CollectorAnswer& answer) {
+  rejected_.Increment(static_cast<double>(answer.rejected_spans));
+  if (answer.rejected_spans == 0 && answer.message.empty()) return;
+  if (runtime_.clock().now() < next_warning_) return;
+  next_warning_ = after(runtime_.clock(), kWarnEvery);
+  observer_.log.warn(
+      "tracing",
+      answer.rejected_spans > 0 ? "the collector rejects some spans" : "the collector warns",
+      {{"spans", answer.rejected_spans}, {"why", observe::json_safe(answer.message)}});
+}
+
 // kUnavailable: the batch may be sent again.
-Status Tracer::post(http::Client& client, std::span<const TracePtr> batch) {
+Status Tracer::post(Link& link, std::span<const TracePtr> batch) {
   const Collector& collector = *settings_.collector;
   const std::string body = runtime_.offload([&] { return encode_otlp(resource_, batch); });
   http::RequestHead head;
@@ -88,21 +110,39 @@ Status Tracer::post(http::Client& client, std::span<const TracePtr> batch) {
   head.headers = collector.headers;
   head.headers.set("Host", collector.url.host);
   head.headers.set("Content-Type", "application/json");
+  if (link.abandoned) return {Code::kUnavailable, "the node stops"};
+  http::Client& client = link.client;
+  if (runtime_.clock().now() >= link.fresh_until) client.close();
   const bool reused = client.connected();
   const Instant deadline = after(runtime_.clock(), kExportTimeout);
   auto response = client.request(head, body, deadline, kMaxCollectorAnswer);
   // The collector may have closed the idle connection.
-  if (!response.ok() && reused && runtime_.clock().now() < deadline)
+  if (!response.ok() && reused && runtime_.clock().now() < deadline && !link.abandoned)
     response = client.request(head, body, deadline, kMaxCollectorAnswer);
+  link.fresh_until = after(runtime_.clock(), kMaxIdleTime);
+  if (response.is(Code::kOutcomeUnknown) && runtime_.clock().now() >= deadline) {
+    return {++unanswered_ < kUnansweredAttempts ? Code::kUnavailable : Code::kTimeout,
+            "it has not answered within 10 s"};
+  }
   if (!response.ok()) return {Code::kUnavailable, response.status().message()};
   const int status = response->head.status;
-  if (status / 100 == 2) return {};
+  const CollectorAnswer answer = parse_collector_answer(response->body);
+  if (status / 100 == 2) {
+    note_warning(answer);
+    return {};
+  }
+  if (is_retryable(status)) {
+    link.paused_until = after(
+        runtime_.clock(),
+        http::retry_after(response->head.headers, runtime_.clock().wall(), kLongestAskedPause));
+  }
   return {is_retryable(status) ? Code::kUnavailable : Code::kRefused,
-          fmt::format("it has answered {}", status)};
+          fmt::format("it has answered {}{}{}", status, answer.message.empty() ? "" : ": ",
+                      observe::json_safe(answer.message))};
 }
 
 // Sends what waits now, or after `stop` one batch. False: the collector is down or busy.
-bool Tracer::send_queued(http::Client& client, const Cancellation& stop) {
+bool Tracer::send_queued(Link& link, const Cancellation& stop) {
   for (size_t left = queue_.with([](Queue& queue) { return queue.traces.size(); }); left > 0;) {
     std::vector<TracePtr> batch;
     size_t spans = 0;
@@ -110,7 +150,7 @@ bool Tracer::send_queued(http::Client& client, const Cancellation& stop) {
       while (batch.size() < left && spans < kSpansPerBatch)
         spans += batch.emplace_back(queue.traces[batch.size()])->content.spans.size();
     });
-    const Status posted = post(client, batch);
+    const Status posted = post(link, batch);
     if (std::exchange(failing_, !posted.ok()) != !posted.ok()) {
       observer_.log.write(failing_ ? observe::Level::kWarn : observe::Level::kInfo, "tracing",
                           failing_ ? "the collector takes no traces: check tracing.url"
@@ -118,6 +158,7 @@ bool Tracer::send_queued(http::Client& client, const Cancellation& stop) {
                           {{"why", posted.message()}});
     }
     if (posted.is(Code::kUnavailable)) return false;
+    unanswered_ = 0;
     (posted.ok() ? sent_ : dropped_).Increment(static_cast<double>(batch.size()));
     left = stop.cancelled() ? 0 : left - batch.size();
     queue_.with([&](Queue& queue) {
@@ -140,11 +181,31 @@ void Tracer::run(Cancellation& stop) {
   };
   http::ClientLimits limits;
   limits.head_is_enough = true;
-  http::Client client(runtime_, collector.url.endpoint, limits, connect);
-  Duration pause = kExportEvery;
-  while (runtime_.sleep_for(pause, &stop).ok())
-    pause = send_queued(client, stop) ? kExportEvery : std::min(2 * pause, kLongestExportPause);
-  if (!failing_) send_queued(client, stop);
+  limits.connect_timeout = kExportAtStop;
+  // NOLINTNEXTLINE(modernize-make-shared): an aggregate that cannot be moved
+  const std::shared_ptr<Link> link(new Link{{runtime_, collector.url.endpoint, limits, connect}});
+  runtime_.spawn("traces at stop", [&runtime = runtime_, &stop, link] {
+    runtime.sleep_until(kNever, &stop).ignore();
+    runtime.sleep_for(kExportAtStop, &link->ended).ignore();
+    link->abandoned = true;
+    link->client.close();
+  });
+  Rng rng(runtime_.secure_u64());
+  Backoff backoff(kLongestExportPause, 2 * kExportEvery);
+  Instant next = after(runtime_.clock(), kExportEvery);
+  while (runtime_.sleep_until(next, &stop).ok()) {
+    Duration pause = kExportEvery;
+    if (send_queued(*link, stop)) {
+      backoff.reset();
+    } else {
+      // Or else all nodes would return at the same moment.
+      pause = backoff.next();
+      pause = rng.duration_between(pause / 2, pause);
+    }
+    next = std::max(after(runtime_.clock(), pause), link->paused_until);
+  }
+  if (!failing_) send_queued(*link, stop);
+  link->ended.cancel();
 }
 
 // A quiet node has all its requests recorded, also those of a short burst.

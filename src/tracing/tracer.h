@@ -17,6 +17,7 @@
 #include "http/url.h"
 #include "observe/observer.h"
 #include "tls/context.h"
+#include "tracing/answer.h"
 #include "tracing/trace.h"
 
 namespace drumlin::tracing {
@@ -57,8 +58,17 @@ class Tracer {
     std::deque<TracePtr> traces;
     size_t spans = 0;
   };
-  bool send_queued(http::Client& client, const Cancellation& stop);
-  Status post(http::Client& client, std::span<const TracePtr> batch);
+  // Shared with the fiber that ends it some time after a stop.
+  struct Link {
+    http::Client client;
+    Instant fresh_until{};
+    Instant paused_until{};  // as the collector has asked
+    bool abandoned = false;
+    Cancellation ended = {};
+  };
+  bool send_queued(Link& link, const Cancellation& stop);
+  Status post(Link& link, std::span<const TracePtr> batch);
+  void note_warning(const CollectorAnswer& answer);
 
   Runtime& runtime_;
   const observe::Observer observer_;
@@ -68,7 +78,10 @@ class Tracer {
   Guarded<Queue> queue_;
   observe::Counter& sent_;
   observe::Counter& dropped_;
+  observe::Counter& rejected_;
   bool failing_ = false;
+  int unanswered_ = 0;  // attempts of the first batch that got no answer in time
+  Instant next_warning_{};
 };
 
 class Recorder {

@@ -146,6 +146,7 @@ class Broker:
     def __init__(self) -> None:
         self.temporary = tempfile.TemporaryDirectory(prefix="drumlin-broker-")
         self.directory = pathlib.Path(self.temporary.name)
+        self.host = "127.0.0.1"
         self.port: int = cluster.free_port(2)
         self.certificate, self.key = str(self.directory / "certificate"), str(self.directory / "key")
         cluster.make_certificate(self.certificate, self.key)
@@ -171,7 +172,7 @@ class Broker:
         def is_ready() -> bool:
             if process.poll() is not None:
                 raise AssertionError((self.directory / "log").read_text(errors="replace")[-3000:])
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), timeout=5):
+            with contextlib.suppress(OSError), socket.create_connection((self.host, self.port), timeout=5):
                 return True
             return False
 
@@ -196,9 +197,9 @@ class Nats(Broker):
             self.command += ["--tls", "--tlscert", self.certificate, "--tlskey", self.key]
 
     @contextlib.contextmanager
-    def connection(self, subject: str) -> typing.Iterator[typing.BinaryIO]:
+    def connection(self, subject: str, seconds: int = 60) -> typing.Iterator[typing.BinaryIO]:
         """With a subscription. Only for a server without TLS and keys."""
-        with socket.create_connection(("127.0.0.1", self.port), timeout=60) as plain, plain.makefile("rwb") as stream:
+        with socket.create_connection((self.host, self.port), seconds) as plain, plain.makefile("rwb") as stream:
             stream.readline()
             stream.write(f'CONNECT {{"verbose":false}}\r\nSUB {subject} 1\r\nPING\r\n'.encode())
             stream.flush()
@@ -215,9 +216,9 @@ class Nats(Broker):
             stream.flush()
         raise AssertionError("NATS sends no message")
 
-    def ask(self, subject: str, requests: list[Json]) -> list[Json]:
+    def ask(self, subject: str, requests: list[Json], seconds: int = 60) -> list[Json]:
         answers: list[Json] = []
-        with self.connection("answers") as stream:
+        with self.connection("answers", seconds) as stream:
             for first in range(0, len(requests), 100):
                 texts = [json.dumps(each) for each in requests[first:first + 100]]
                 stream.write("".join(f"PUB $JS.API.{subject} answers {len(t)}\r\n{t}\r\n" for t in texts).encode())

@@ -51,25 +51,28 @@ inline std::string sasl_authenticate(int error, std::string_view bytes) {
 }
 
 // Of the brokers 1 and 2. Each partition has its number and its leader.
-inline std::string metadata(int error, const std::vector<std::pair<int, int>>& partitions) {
+inline std::string metadata(int error, const std::vector<std::pair<int, int>>& partitions,
+                            int version = 7) {
   std::string out = i32(0) + i32(2);
   out += i32(1) + sized("one.test") + i32(9092) + i16(-1);
   out += i32(2) + sized("two.test") + i32(65535) + sized("rack");
   out += sized("cluster") + i32(1);
   out += i32(1) + i16(error) + sized("events") + '\0' + i32(std::ssize(partitions));
   for (const auto& [number, leader] : partitions) {
-    out += i16(0) + i32(number) + i32(leader) + i32(7);
-    out += i32(2) + i32(1) + i32(2) + i32(1) + i32(1) + i32(0);  // replicas: all, in sync, offline
+    out += i16(0) + i32(number) + i32(leader) + (version >= 7 ? i32(7) : "");
+    out += i32(2) + i32(1) + i32(2) + i32(1) + i32(1);  // replicas: all, and in sync
+    if (version >= 5) out += i32(0);                    // offline
   }
   return out;
 }
 
 // Each partition has its number and its error.
-inline std::string produced(const std::vector<std::pair<int, int>>& partitions) {
+inline std::string produced(const std::vector<std::pair<int, int>>& partitions, int version = 7,
+                            int throttle_ms = 0) {
   std::string out = i32(1) + sized("events") + i32(std::ssize(partitions));
   for (const auto& [number, error] : partitions)
-    out += i32(number) + i16(error) + i64(41) + i64(-1) + i64(0);
-  return out + i32(0);
+    out += i32(number) + i16(error) + i64(41) + i64(-1) + (version >= 5 ? i64(0) : "");
+  return out + i32(throttle_ms);
 }
 
 }  // namespace drumlin::kafka_test

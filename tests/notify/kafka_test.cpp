@@ -54,17 +54,30 @@ TEST(KafkaAnswers, ErrorsSayWhetherTheMessageOrTheBrokerIsAtFault) {
     EXPECT_EQ(status_of(error).code(), code) << error;
 }
 
-TEST(KafkaAnswers, ABrokerMustServeOurVersionsOfProduceAndMetadata) {
-  const std::pair<std::string, Code> cases[] = {
-      {api_versions(0, {{0, 3, 12}, {3, 0, 13}, {18, 0, 4}}), Code::kOk},
-      {api_versions(0, {{0, 7, 7}, {3, 7, 7}}), Code::kOk},
-      {api_versions(0, {{0, 0, 6}, {3, 0, 13}}), Code::kUnsupported},
-      {api_versions(0, {{0, 3, 12}, {3, 8, 13}}), Code::kUnsupported},
-      {api_versions(0, {{0, 3, 12}}), Code::kUnsupported},
-      {api_versions(35, {}), Code::kUnavailable},
+TEST(KafkaAnswers, TheNewestVersionsOfBothSidesAreUsed) {
+  const auto agreed = [](const std::vector<std::array<int, 3>>& apis) {
+    const auto versions = parse_api_versions(api_versions(0, apis));
+    if (versions.is(Code::kUnsupported)) return std::pair(0, 0);
+    return std::pair<int, int>(versions.value().produce.version, versions->metadata.version);
   };
-  for (size_t i = 0; i < std::size(cases); ++i)
-    EXPECT_EQ(check_api_versions(cases[i].first).code(), cases[i].second) << i;
+  EXPECT_EQ(agreed({{0, 3, 12}, {3, 0, 13}, {18, 0, 4}}), std::pair(7, 7));
+  EXPECT_EQ(agreed({{0, 0, 7}, {3, 0, 5}}), std::pair(7, 5)) << "Azure Event Hubs";
+  EXPECT_EQ(agreed({{0, 0, 3}, {3, 0, 4}}), std::pair(3, 4));
+  EXPECT_EQ(agreed({{0, 0, 2}, {3, 0, 13}}), std::pair(0, 0));
+  EXPECT_EQ(agreed({{0, 3, 12}, {3, 8, 13}}), std::pair(0, 0));
+  EXPECT_EQ(agreed({{0, 3, 12}}), std::pair(0, 0));
+  EXPECT_TRUE(parse_api_versions(api_versions(35, {})).is(Code::kUnavailable));
+}
+
+TEST(KafkaAnswers, AreReadInEachVersion) {
+  for (int16_t version = kOldestMetadata; version <= kMetadata.version; ++version) {
+    EXPECT_EQ(parse_metadata(metadata(0, {{0, 2}, {1, 1}}, version), version).value().leaders,
+              (std::vector<int32_t>{2, 1}));
+  }
+  for (int16_t version = kOldestProduce; version <= kProduce.version; ++version) {
+    EXPECT_EQ(parse_produce(produced({{0, 0}}, version, 1500), version).value().throttle,
+              version >= 6 ? 1500ms : 0ms);
+  }
 }
 
 TEST(KafkaAnswers, SigningInYieldsTheBytesOrTheError) {
@@ -75,32 +88,33 @@ TEST(KafkaAnswers, SigningInYieldsTheBytesOrTheError) {
 }
 
 TEST(KafkaAnswers, MetadataHasLeadersInOrderAndOnlyThoseWithAnAddress) {
-  const Metadata found = parse_metadata(metadata(0, {{2, 9}, {0, 2}, {3, -1}, {1, 1}})).value();
+  const Metadata found = parse_metadata(metadata(0, {{2, 9}, {0, 2}, {3, -1}, {1, 1}}), 7).value();
   EXPECT_EQ(found.leaders, (std::vector<int32_t>{2, 1, -1, -1}));
   EXPECT_EQ(found.brokers.at(1).to_string(), "one.test:9092");
   EXPECT_EQ(found.brokers.at(2).to_string(), "two.test:65535");
 }
 
 TEST(KafkaAnswers, MetadataWithoutAllPartitionsIsRefused) {
-  EXPECT_TRUE(parse_metadata(metadata(3, {})).is(Code::kNotLeader));
-  EXPECT_TRUE(parse_metadata(metadata(0, {})).is(Code::kCorrupt));
-  EXPECT_TRUE(parse_metadata(metadata(0, {{0, 1}, {2, 1}})).is(Code::kCorrupt));
-  EXPECT_TRUE(parse_metadata(metadata(0, {{-1, 1}})).is(Code::kCorrupt));
+  EXPECT_TRUE(parse_metadata(metadata(3, {}), 7).is(Code::kNotLeader));
+  EXPECT_TRUE(parse_metadata(metadata(0, {}), 7).is(Code::kCorrupt));
+  EXPECT_TRUE(parse_metadata(metadata(0, {{0, 1}, {2, 1}}), 7).is(Code::kCorrupt));
+  EXPECT_TRUE(parse_metadata(metadata(0, {{-1, 1}}), 7).is(Code::kCorrupt));
 }
 
 TEST(KafkaAnswers, EachPartitionHasItsOwnError) {
-  EXPECT_EQ(parse_produce(produced({{4, 0}, {1, 10}})).value(),
+  EXPECT_EQ(parse_produce(produced({{4, 0}, {1, 10}}), 7).value().errors,
             (std::map<int32_t, int16_t>{{1, 10}, {4, 0}}));
 }
 
 TEST(KafkaAnswers, AreCorruptWithBytesMissingOrLeftOver) {
   using Parser = std::function<Status(std::string_view)>;
   const std::pair<std::string, Parser> cases[] = {
-      {api_versions(0, {{0, 3, 12}, {3, 0, 13}}), check_api_versions},
+      {api_versions(0, {{0, 3, 12}, {3, 0, 13}}),
+       [](auto in) { return parse_api_versions(in).status(); }},
       {sasl_handshake(0), check_sasl_handshake},
       {sasl_authenticate(0, "r=x"), [](auto in) { return parse_sasl_authenticate(in).status(); }},
-      {metadata(0, {{0, 1}, {1, 2}}), [](auto in) { return parse_metadata(in).status(); }},
-      {produced({{0, 0}, {1, 0}}), [](auto in) { return parse_produce(in).status(); }},
+      {metadata(0, {{0, 1}, {1, 2}}), [](auto in) { return parse_metadata(in, 7).status(); }},
+      {produced({{0, 0}, {1, 0}}), [](auto in) { return parse_produce(in, 7).status(); }},
   };
   for (size_t i = 0; i < std::size(cases); ++i) {
     SCOPED_TRACE(i);

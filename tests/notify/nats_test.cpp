@@ -76,6 +76,14 @@ TEST(NatsInfo, SaysWhatTheServerTakes) {
   EXPECT_TRUE(!other.headers && !other.tls_available && other.tls_required);
 }
 
+TEST(NatsInfo, NamesTheServersOfItsCluster) {
+  const ServerInfo info =
+      parse_info(R"({"max_payload":1,"ldm":true,"connect_urls":["a.test:1",7,"x","[::1]:2"]})")
+          .value();
+  EXPECT_TRUE(info.lame_duck);
+  EXPECT_EQ(info.cluster, (std::vector<Endpoint>{{"a.test", 1}, {"::1", 2}}));
+}
+
 TEST(NatsInfo, IsCorruptWithoutAPositiveMaxPayload) {
   for (const char* text : {"", "[]", "{}", R"({"max_payload":1)", R"({"max_payload":0})",
                            R"({"max_payload":-1})", R"({"max_payload":"1"})"}) {

@@ -49,7 +49,7 @@ std::vector<std::string> values_in_batch(std::string_view batch) {
   return out;
 }
 
-std::string api_versions() {
+std::string api_versions(const BrokerHabits& habits) {
   std::string out;
   Writer writer(out);
   writer.u16_be(0);
@@ -57,7 +57,7 @@ std::string api_versions() {
   for (const uint16_t key : {kProduceKey, kMetadataKey}) {
     writer.u16_be(key);
     writer.u16_be(3);
-    writer.u16_be(12);
+    writer.u16_be(key == kProduceKey ? habits.newest_produce : habits.newest_metadata);
   }
   return out;
 }
@@ -77,7 +77,18 @@ Result<std::string> take_input(Stream& stream, std::string& input, std::optional
 
 }  // namespace
 
-std::string RemoteServers::kafka_metadata() const {
+bool RemoteServers::is_dead(uint32_t server) {
+  BrokerHabits& habits = broker_habits_;
+  habits.has_lost_listed |=
+      habits.loses_listed && has_faults() && !kafka.messages.empty() && !nats.messages.empty();
+  return habits.has_lost_listed && server == 0;
+}
+
+uint32_t RemoteServers::kafka_leader(uint32_t partition) {
+  return is_dead(0) ? 1 : kafka_leaders_.at(partition);
+}
+
+std::string RemoteServers::kafka_metadata(uint16_t version) {
   std::string out;
   Writer writer(out);
   writer.u32_be(0);
@@ -98,13 +109,17 @@ std::string RemoteServers::kafka_metadata() const {
   for (uint32_t partition = 0; partition < kafka_leaders_.size(); ++partition) {
     writer.u16_be(0);
     writer.u32_be(partition);
-    writer.u32_be(kafka_leaders_.at(partition));
-    writer.raw(std::string(4 * sizeof(uint32_t), '\0'));
+    writer.u32_be(kafka_leader(partition));
+    if (version >= 7) writer.u32_be(0);  // epoch
+    writer.u64_be(0);                    // no replicas, and none in sync
+    if (version >= 5) writer.u32_be(0);  // none offline
   }
   return out;
 }
 
-std::string RemoteServers::kafka_produce(std::string_view request, uint32_t broker) {
+// Without the throttle time.
+std::string RemoteServers::kafka_produce(std::string_view request, uint16_t version,
+                                         uint32_t broker) {
   Reader reader(request);
   reader.raw(2 + 2 + 4 + 4);
   std::string out;
@@ -116,30 +131,43 @@ std::string RemoteServers::kafka_produce(std::string_view request, uint32_t brok
     const uint32_t partition = reader.u32_be();
     const std::vector<std::string> values = values_in_batch(reader.raw(reader.u32_be()));
     uint16_t error = strikes(Fault::kLossy, 3) ? kTooFewReplicasError : 0;
-    if (kafka_leaders_.at(partition) != broker) error = kNotLeaderError;
+    if (kafka_leader(partition) != broker) error = kNotLeaderError;
     if (error == 0) kafka.messages.insert(kafka.messages.end(), values.begin(), values.end());
     writer.u32_be(partition);
     writer.u16_be(strikes(Fault::kLossy, 10) ? kTimedOutError : error);
-    writer.raw(std::string(3 * sizeof(uint64_t), '\0'));
+    writer.raw(std::string((version >= 5 ? 3 : 2) * sizeof(uint64_t), '\0'));
   }
-  writer.u32_be(0);
   return out;
 }
 
 Status RemoteServers::serve_kafka(Stream& stream, uint32_t broker) {
+  BrokerHabits& habits = broker_habits_;
+  Instant muted_until{};
   for (std::string input;;) {
     DRUMLIN_ASSIGN(const std::string size, take_input(stream, input, 4));
     DRUMLIN_ASSIGN(const std::string request, take_input(stream, input, Reader(size).u32_be()));
+    if (world_.now() < muted_until) kafka.complaint = "a client ignores Kafka's throttle time";
+    if (is_dead(broker)) return {};
     DRUMLIN_TRY(before_request());
     Reader reader(request);
     const uint16_t key = reader.u16_be();
-    reader.u16_be();
+    const uint16_t version = reader.u16_be();
+    if (version > (key == kProduceKey ? habits.newest_produce : habits.newest_metadata)) {
+      kafka.complaint = "a client uses a version that Kafka does not serve";
+      return {};
+    }
     std::string answer(reader.raw(4));
     reader.raw(reader.u16_be());
     if (key == kProduceKey) {
-      answer += kafka_produce(reader.rest(), broker);
+      answer += kafka_produce(reader.rest(), version, broker);
+      const bool throttles = habits.has_quota && habits.rng.chance(1, 16);
+      const Duration throttle = throttles ? habits.rng.duration_between(50ms, 1s) : Duration();
+      Writer(answer).u32_be(static_cast<uint32_t>(to_ms(throttle)));
+      // Half of it, because the client's clock may run fast.
+      if (version >= 6) muted_until = world_.now() + throttle / 2;
+      if (version < 6 && throttles) DRUMLIN_TRY(runtime_.sleep_for(throttle));
     } else {
-      answer += key == kMetadataKey ? kafka_metadata() : api_versions();
+      answer += key == kMetadataKey ? kafka_metadata(version) : api_versions(habits);
     }
     if (strikes(Fault::kLossy, 10)) return {};
     std::string framed;
@@ -168,8 +196,15 @@ std::string RemoteServers::nats_publish(std::string_view reply, const std::strin
                      answer.size(), answer);
 }
 
-Status RemoteServers::serve_nats(Stream& stream) {
-  DRUMLIN_TRY(stream.write_all("INFO {\"headers\":true,\"max_payload\":1048576}\r\n"));
+Status RemoteServers::serve_nats(Stream& stream, uint32_t server) {
+  const auto info = [&](bool lame_duck) {
+    return fmt::format(R"(INFO {{"headers":true,"max_payload":1048576,"ldm":{},)"
+                       R"("connect_urls":["{}","{}"]}}{})",
+                       lame_duck, Endpoint{host_, kNatsPort}.to_string(),
+                       Endpoint{host_, kNatsPort + 1}.to_string(), "\r\n");
+  };
+  if (is_dead(server)) return {};
+  DRUMLIN_TRY(stream.write_all(info(false)));
   for (std::string input;;) {
     DRUMLIN_ASSIGN(const std::string line, take_input(stream, input, std::nullopt));
     const std::vector<std::string_view> words = split(trim(line, "\r\n"), ' ');
@@ -178,6 +213,9 @@ Status RemoteServers::serve_nats(Stream& stream) {
     const size_t head = parse_unsigned(words.at(3)).value();
     const size_t size = parse_unsigned(words.at(4)).value();
     DRUMLIN_ASSIGN(const std::string message, take_input(stream, input, size + 2));
+    if (is_dead(server)) return {};
+    if (broker_habits_.has_lame_ducks && broker_habits_.rng.chance(1, 20))
+      DRUMLIN_TRY(stream.write_all(info(true)));
     DRUMLIN_TRY(before_request());
     const std::string answer =
         nats_publish(words.at(2), message.substr(0, head), message.substr(head, size - head));

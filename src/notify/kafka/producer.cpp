@@ -6,15 +6,18 @@
 #include <array>
 
 #include "base/codec.h"
+#include "notify/batch.h"
 #include "notify/kafka/scram.h"
 #include "notify/kafka/wire.h"
+#include "notify/server_list.h"
 
 namespace drumlin::notify::kafka {
 namespace {
 
 constexpr size_t kMessagesAtOnce = 500;
 constexpr uint32_t kMaxAnswerBytes = 8U << 20U;
-constexpr Duration kConnectTime = 3s;  // so that another address is tried in time
+constexpr Duration kConnectTime = 3s;   // so that another address is tried in time
+constexpr Duration kMetadataTime = 5s;  // the same
 constexpr Duration kMetadataAge = 5min;
 constexpr Duration kRetryPause = 250ms;
 constexpr int kTries = 3;
@@ -22,6 +25,8 @@ constexpr int kTries = 3;
 struct Connection {
   std::unique_ptr<Stream> stream;
   uint32_t calls = 0;
+  Versions versions;
+  Instant fresh_until{};
 
   Result<std::string> call(Api api, std::string_view request, Instant deadline) {
     stream->set_write_deadline(deadline);
@@ -56,33 +61,41 @@ class Producer final : public Publisher {
   Producer(Runtime& runtime, const shard::Remote& remote, const DialSettings& dial)
       : runtime_(runtime),
         remote_(remote),
-        urls_(parse_broker_urls(remote).value()),
-        dialer_(runtime, dial),
+        with_tls_(parse_broker_urls(remote).value().front().tls),
+        servers_(runtime.clock(), listed_servers(remote)),
+        dialer_(runtime, servers_.with_own_networks(dial)),
         sessions_(runtime) {}
 
   size_t batch_size() const override { return kMessagesAtOnce; }
+  ServerList* servers() override { return &servers_; }
   void stop() override { dialer_.stop(); }
 
   Status check() override {
     return retry(after(runtime_.clock(), kPublishTime), [&](Session& session, Instant deadline) {
       session = {};
       DRUMLIN_TRY(read_metadata(session, deadline));
-      return leader_of(session, 0, deadline).status();
+      DRUMLIN_ASSIGN(const Endpoint leader, leader_of(session, 0));
+      return connection_to(session, leader, deadline).status().with_context(leader.to_string());
     });
   }
 
   // A batch that is refused is halved, until the message at fault is alone.
   Published publish(std::span<const Message> messages) override {
     const Instant end = after(runtime_.clock(), kPublishTime);
-    for (;; messages = messages.first(messages.size() / 2)) {
-      std::vector<const Message*> left;
-      for (const Message& message : messages)
-        left.push_back(&message);
-      const Status sent = retry(
-          end, [&](Session& session, Instant deadline) { return send(session, left, deadline); });
-      if (sent.ok()) return {messages.size()};
-      if (!sent.is(Code::kRefused) || messages.size() == 1) return {0, sent};
+    Batch batch(messages, accepted_);
+    for (size_t limit = messages.size(); batch.count() < limit; limit /= 2) {
+      Instant resume = kNever;
+      const Status sent = retry(end, [&](Session& session, Instant deadline) {
+        return send(session, batch, limit, resume, deadline);
+      });
+      if (sent.ok() && batch.count() == 0) {
+        Published out = batch.finish({Code::kUnavailable, "a quota of Kafka is used up: wait"});
+        out.resume = resume;
+        return out;
+      }
+      if (!sent.is(Code::kRefused) || limit == 1) return batch.finish(sent);
     }
+    return batch.finish({});
   }
 
  private:
@@ -123,87 +136,130 @@ class Producer final : public Publisher {
   }
 
   Result<Connection> open(const Endpoint& to, Instant deadline) {
-    const bool is_listed = std::ranges::any_of(
-        urls_, [&](const BrokerUrl& url) { return url.endpoint.host == to.host; });
     Connection out;
-    DRUMLIN_ASSIGN(out.stream, dialer_.connect(to, urls_.front().tls, deadline,
-                                               is_listed ? Dialer::NamedBy::kOperator
-                                                         : Dialer::NamedBy::kServer));
+    DRUMLIN_ASSIGN(out.stream, dialer_.connect(to, with_tls_, deadline, servers_.named_by(to)));
     DRUMLIN_ASSIGN(const auto versions, out.call(kApiVersions, {}, deadline));
-    DRUMLIN_TRY(check_api_versions(versions));
+    DRUMLIN_ASSIGN(out.versions, parse_api_versions(versions));
     if (!remote_.sasl.empty()) DRUMLIN_TRY(sign_in(out, deadline));
     return out;
   }
 
+  // A quota is of the user or the client, so it holds for all connections to the broker.
+  Instant throttled_until(const Endpoint& broker) const {
+    const auto found = throttled_until_.find(broker);
+    return found == throttled_until_.end() ? Instant() : found->second;
+  }
+
+  void throttle(const Endpoint& broker, Duration time) {
+    const Instant now = runtime_.clock().now();
+    std::erase_if(throttled_until_, [&](const auto& each) { return each.second <= now; });
+    if (time > Duration()) throttled_until_[broker] = std::max(throttled_until(broker), now + time);
+  }
+
   Result<Connection*> connection_to(Session& session, const Endpoint& to, Instant deadline) {
+    const Instant now = runtime_.clock().now();
+    // A broker that throttles may not read from an earlier connection.
+    std::erase_if(session.connections, [&](const auto& each) {
+      return each.second.fresh_until <= now || (each.first == to && now < throttled_until(to));
+    });
     if (!session.connections.contains(to)) {
-      auto opened = open(to, std::min(deadline, after(runtime_.clock(), kConnectTime)));
-      if (!opened.ok()) return opened.status().with_context(to.to_string());
+      auto opened = open(to, std::min(deadline, now + kConnectTime));
+      // kRefused, as from TLS, would blame the message.
+      if (opened.is(Code::kRefused)) return Status(Code::kUnavailable, opened.status().message());
+      DRUMLIN_TRY(opened.status());
       session.connections.emplace(to, std::move(*opened));
     }
-    return &session.connections.at(to);
+    Connection& connection = session.connections.at(to);
+    connection.fresh_until = after(runtime_.clock(), kMaxIdleTime);
+    return &connection;
   }
 
   Status read_metadata(Session& session, Instant deadline) {
-    Result<Connection*> connection = Status(Code::kUnavailable);
-    for (size_t tried = 0; tried < urls_.size() && !connection.ok(); ++tried) {
-      const size_t url = preferred_url_;
-      connection = connection_to(session, urls_[url].endpoint, deadline);
-      if (!connection.ok()) preferred_url_ = (url + 1) % urls_.size();
-    }
-    DRUMLIN_TRY(connection.status());
-    DRUMLIN_ASSIGN(const auto answer,
-                   (*connection)->call(kMetadata, metadata_request(remote_.topic), deadline));
-    DRUMLIN_ASSIGN(session.metadata, parse_metadata(answer));
+    Result<Metadata> metadata = Status(Code::kUnavailable);
+    DRUMLIN_TRY(servers_.try_in_turn(deadline, [&](const Endpoint& to) -> Status {
+      DRUMLIN_ASSIGN(Connection* const connection, connection_to(session, to, deadline));
+      const Api api = connection->versions.metadata;
+      const Instant limit = std::min(deadline, after(runtime_.clock(), kMetadataTime));
+      const auto answer = connection->call(api, metadata_request(remote_.topic), limit);
+      if (!answer.ok()) {
+        session.connections.erase(to);
+        return answer.status();
+      }
+      metadata = parse_metadata(*answer, api.version);
+      if (metadata.ok()) throttle(to, metadata->throttle);
+      return {};
+    }));
+    DRUMLIN_ASSIGN(session.metadata, std::move(metadata));
     session.metadata_until = after(runtime_.clock(), kMetadataAge);
+    std::vector<Endpoint> named;
+    for (const auto& [id, broker] : session.metadata.brokers)
+      named.push_back(broker);
+    servers_.learn(std::move(named));
     return {};
   }
 
-  Result<Connection*> leader_of(Session& session, int32_t partition, Instant deadline) {
+  static Result<Endpoint> leader_of(const Session& session, int32_t partition) {
     constexpr int16_t kLeaderNotAvailable = 5;
     const int32_t leader = session.metadata.leaders.at(static_cast<size_t>(partition));
     if (leader < 0) return status_of(kLeaderNotAvailable);
-    return connection_to(session, session.metadata.brokers.at(leader), deadline);
+    return session.metadata.brokers.at(leader);
   }
 
-  // Removes from `left` what was accepted.
-  Status send(Session& session, std::vector<const Message*>& left, Instant deadline) {
+  // Sends what waits of the first `limit` messages. It leaves out the brokers that throttle, and
+  // lowers `resume` to the time when the first of them has ended that.
+  Status send(Session& session, Batch& batch, size_t limit, Instant& resume, Instant deadline) {
     if (runtime_.clock().now() >= session.metadata_until)
       DRUMLIN_TRY(read_metadata(session, deadline));
     const std::vector<int32_t>& leaders = session.metadata.leaders;
     std::map<int32_t, Batches> by_leader;
-    for (const Message* const message : std::exchange(left, {})) {
+    for (const Message* const message : batch.waiting(limit)) {
       const int32_t partition = partition_of(message->key, leaders.size());
       by_leader[leaders[static_cast<size_t>(partition)]][partition].push_back(message);
     }
+    for (const auto& [id, batches] : by_leader) {
+      DRUMLIN_ASSIGN(const Endpoint leader, leader_of(session, batches.begin()->first));
+      if (const Instant until = throttled_until(leader); runtime_.clock().now() < until) {
+        resume = std::min(resume, until);
+      } else if (const Status sent = produce(session, leader, batches, batch, deadline);
+                 !sent.ok()) {
+        if (sent.is(Code::kTimeout)) servers_.note_failure(leader);
+        return sent.with_context(leader.to_string());
+      }
+    }
+    return {};
+  }
+
+  // OK: all were accepted.
+  Status produce(Session& session, const Endpoint& to, const Batches& batches, Batch& batch,
+                 Instant deadline) {
+    DRUMLIN_ASSIGN(Connection* const leader, connection_to(session, to, deadline));
+    const Api api = leader->versions.produce;
+    const std::string request =
+        produce_request(remote_.topic, batches, runtime_.clock().wall(), kPublishTime / 2);
+    DRUMLIN_ASSIGN(const auto answer, leader->call(api, request, deadline));
+    DRUMLIN_ASSIGN(const Produced produced, parse_produce(answer, api.version));
+    throttle(to, produced.throttle);
     Status failed;
-    for (auto& [leader, batches] : by_leader) {
-      if (failed.ok()) failed = produce(session, batches, deadline);
-      for (const auto& [partition, messages] : batches)
-        left.insert(left.end(), messages.begin(), messages.end());
+    for (const auto& [partition, messages] : batches) {
+      const auto error = produced.errors.find(partition);
+      if (error == produced.errors.end()) {
+        failed = {Code::kCorrupt, "the broker's answer lacks a partition"};
+      } else if (error->second != 0) {
+        failed = status_of(error->second);
+      } else {
+        for (const Message* const message : messages)
+          batch.accept(message);
+      }
     }
     return failed;
   }
 
-  // Removes the batches that were accepted. OK: all of them.
-  Status produce(Session& session, Batches& batches, Instant deadline) {
-    DRUMLIN_ASSIGN(Connection* const leader, leader_of(session, batches.begin()->first, deadline));
-    const std::string request =
-        produce_request(remote_.topic, batches, runtime_.clock().wall(), kPublishTime / 2);
-    DRUMLIN_ASSIGN(const auto answer, leader->call(kProduce, request, deadline));
-    DRUMLIN_ASSIGN(const auto errors, parse_produce(answer));
-    Status failed(Code::kCorrupt, "the broker's answer lacks a partition");
-    for (const auto& [partition, error] : errors) {
-      if (error == 0) batches.erase(partition);
-      if (error != 0) failed = status_of(error);
-    }
-    return batches.empty() ? Status() : failed;
-  }
-
   Runtime& runtime_;
   const shard::Remote remote_;
-  const std::vector<BrokerUrl> urls_;
-  size_t preferred_url_ = 0;
+  const bool with_tls_;
+  ServerList servers_;
+  std::map<Endpoint, Instant> throttled_until_;
+  Batch::Memory accepted_;
   Dialer dialer_;
   SessionPool<Session> sessions_;
 };

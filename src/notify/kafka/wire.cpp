@@ -34,6 +34,7 @@ constexpr auto kKnownErrors = std::to_array<KnownError>({
     {32, Code::kUnavailable, "the time of the message is refused: compare the clocks"},
     {33, Code::kUnavailable, "the listener does not offer this SASL mechanism"},
     {34, Code::kUnavailable, "the listener does not use SASL: remove the user from the remote"},
+    {44, Code::kUnavailable, "a policy forbids it: at Azure Event Hubs, add throughput units"},
     {56, Code::kNotLeader, "the broker's disk has failed"},
     {58, Code::kUnavailable, "the user or the secret is wrong"},
     {87, Code::kRefused, "the broker rejects the record"},
@@ -79,6 +80,12 @@ template <typename Take>
 void take_array(Reader& reader, const Take& take) {
   for (int32_t left = take_i32(reader); left > 0 && reader.ok(); --left)
     take();
+}
+
+// Before version 6 of both Produce and Metadata, the broker has already delayed its answer.
+Duration take_throttle(Reader& reader, int16_t version) {
+  const Duration asked = std::chrono::milliseconds(take_i32(reader));
+  return version < 6 ? Duration() : std::clamp(asked, Duration(), kLongestAskedPause);
 }
 
 Status malformed() {
@@ -143,7 +150,7 @@ Status status_of(int16_t error) {
   return {known->code, fmt::format("Kafka answers error {}, {}", error, known->text)};
 }
 
-Status check_api_versions(std::string_view answer) {
+Result<Versions> parse_api_versions(std::string_view answer) {
   Reader reader(answer);
   const int16_t error = take_i16(reader);
   std::map<int16_t, std::pair<int16_t, int16_t>> served;
@@ -154,11 +161,19 @@ Status check_api_versions(std::string_view answer) {
   });
   if (!reader.done()) return malformed();
   DRUMLIN_TRY(status_of(error));
-  for (const Api api : {kProduce, kMetadata}) {
-    if (api.version < served[api.key].first || api.version > served[api.key].second)
-      return {Code::kUnsupported, "the broker lacks the protocol of Kafka 2.1 to 4"};
-  }
-  return {};
+  const auto agree = [&](Api newest, int16_t oldest, std::string_view name) -> Result<Api> {
+    const auto [lowest, highest] = served[newest.key];
+    const int16_t version = std::min(newest.version, highest);
+    if (version >= std::max(oldest, lowest)) return Api{newest.key, version};
+    return Status(Code::kUnsupported,
+                  fmt::format("the broker serves {} in the versions {} to {}, but one of {} to {} "
+                              "is needed: use Kafka 1.0 to 4",
+                              name, lowest, highest, oldest, newest.version));
+  };
+  Versions out;
+  DRUMLIN_ASSIGN(out.produce, agree(kProduce, kOldestProduce, "Produce"));
+  DRUMLIN_ASSIGN(out.metadata, agree(kMetadata, kOldestMetadata, "Metadata"));
+  return out;
 }
 
 std::string sasl_handshake_request(std::string_view mechanism) {
@@ -201,10 +216,10 @@ std::string metadata_request(std::string_view topic) {
   return out;
 }
 
-Result<Metadata> parse_metadata(std::string_view answer) {
+Result<Metadata> parse_metadata(std::string_view answer, int16_t version) {
   Metadata out;
   Reader reader(answer);
-  take_i32(reader);  // throttle time
+  out.throttle = take_throttle(reader, version);
   take_array(reader, [&] {
     Endpoint& broker = out.brokers[take_i32(reader)];
     broker.host = take_string(reader);
@@ -222,8 +237,9 @@ Result<Metadata> parse_metadata(std::string_view answer) {
     take_i16(reader);  // its error shows in the leader
     int32_t& leader = leaders[reader.u32_be()];
     leader = take_i32(reader);
-    take_i32(reader);                     // epoch
-    for (int list = 0; list < 3; ++list)  // replicas: all, in sync, offline
+    if (version >= 7) take_i32(reader);  // epoch
+    // Replicas: all, in sync, offline.
+    for (int list = 0; list < (version >= 5 ? 3 : 2); ++list)
       take_array(reader, [&] { take_i32(reader); });
   });
   if (!reader.done()) return malformed();
@@ -269,18 +285,18 @@ std::string produce_request(std::string_view topic, const Batches& batches, Wall
   return out;
 }
 
-Result<std::map<int32_t, int16_t>> parse_produce(std::string_view answer) {
-  std::map<int32_t, int16_t> out;
+Result<Produced> parse_produce(std::string_view answer, int16_t version) {
+  Produced out;
   Reader reader(answer);
   take_array(reader, [&] {
     take_string(reader);
     take_array(reader, [&] {
-      int16_t& error = out[take_i32(reader)];
+      int16_t& error = out.errors[take_i32(reader)];
       error = take_i16(reader);
-      reader.raw(3 * sizeof(uint64_t));  // offsets and time
+      reader.raw((version >= 5 ? 3 : 2) * sizeof(uint64_t));  // offsets and time
     });
   });
-  take_i32(reader);  // throttle time: the broker enforces it by not reading
+  out.throttle = take_throttle(reader, version);
   if (!reader.done()) return malformed();
   return out;
 }

@@ -1,4 +1,5 @@
-// The producer's part of Kafka's protocol, in the versions of Kafka 2.1, which 4.x still serves.
+// The producer's part of Kafka's protocol, in the versions of Kafka 1.0 to 2.1, which 4.x still
+// serves.
 // Requests and answers are without their size and header. Pure.
 // https://kafka.apache.org/protocol
 #pragma once
@@ -18,8 +19,11 @@ struct Api {
   int16_t key = 0;
   int16_t version = 0;
 };
+// Their requests are the same from the oldest to the newest version; only the answers differ.
 inline constexpr Api kProduce{0, 7};
 inline constexpr Api kMetadata{3, 7};
+inline constexpr int16_t kOldestProduce = 3;
+inline constexpr int16_t kOldestMetadata = 4;
 inline constexpr Api kSaslHandshake{17, 1};
 inline constexpr Api kApiVersions{18, 0};
 inline constexpr Api kSaslAuthenticate{36, 0};
@@ -33,8 +37,13 @@ Status status_of(int16_t error);
 
 // All functions that read an answer return kCorrupt if it is malformed.
 
-// kUnsupported unless the broker serves the versions above.
-Status check_api_versions(std::string_view answer);
+// The newest versions that both sides have.
+struct Versions {
+  Api produce = kProduce;
+  Api metadata = kMetadata;
+};
+// kUnsupported if there are none.
+Result<Versions> parse_api_versions(std::string_view answer);
 
 std::string sasl_handshake_request(std::string_view mechanism);
 Status check_sasl_handshake(std::string_view answer);
@@ -44,9 +53,10 @@ Result<std::string> parse_sasl_authenticate(std::string_view answer);
 struct Metadata {
   std::map<int32_t, Endpoint> brokers;
   std::vector<int32_t> leaders;  // of each partition, at least one; -1: it has none
+  Duration throttle{};           // as in Produced
 };
 std::string metadata_request(std::string_view topic);
-Result<Metadata> parse_metadata(std::string_view answer);
+Result<Metadata> parse_metadata(std::string_view answer, int16_t version);
 
 // As Kafka's own producer chooses it.
 int32_t partition_of(std::string_view key, size_t partitions);
@@ -55,7 +65,11 @@ int32_t partition_of(std::string_view key, size_t partitions);
 using Batches = std::map<int32_t, std::vector<const Message*>>;
 std::string produce_request(std::string_view topic, const Batches& batches, WallTime now,
                             Duration timeout);
-// The error of each partition.
-Result<std::map<int32_t, int16_t>> parse_produce(std::string_view answer);
+struct Produced {
+  std::map<int32_t, int16_t> errors;  // of each partition
+  // A quota is exceeded: the broker reads nothing from the connection for this long (KIP-219).
+  Duration throttle{};
+};
+Result<Produced> parse_produce(std::string_view answer, int16_t version);
 
 }  // namespace drumlin::notify::kafka

@@ -75,16 +75,21 @@ Result<ServerInfo> parse_info(std::string_view text) {
   const int64_t* const max_payload = info["max_payload"].if_int64();
   if (max_payload == nullptr || *max_payload <= 0) return not_nats();
   const auto bytes = static_cast<size_t>(*max_payload);
-  return ServerInfo{info["headers"] == true, info["tls_required"] == true,
-                    info["tls_available"] == true, bytes};
+  ServerInfo out{info["headers"] == true, info["tls_required"] == true,
+                 info["tls_available"] == true, bytes, info["ldm"] == true};
+  if (const json::array* const urls = info["connect_urls"].if_array()) {
+    for (const json::value& url : *urls) {
+      auto server = Endpoint::parse(url.is_string() ? std::string_view(url.get_string()) : "");
+      if (server.ok()) out.cluster.push_back(std::move(*server));
+    }
+  }
+  return out;
 }
 
 std::string connect_line(const std::string& user, const std::string& secret) {
-  json::object options{{"verbose", false},
-                       {"pedantic", false},
-                       {"name", "drumlin"},
-                       {"headers", true},
-                       {"no_responders", true}};
+  json::object options{{"verbose", false}, {"pedantic", false},    {"name", "drumlin"},
+                       {"protocol", 1},  // the server tells of changes by further INFOs
+                       {"headers", true},  {"no_responders", true}};
   if (!user.empty()) options["user"] = user;
   if (!secret.empty()) options[user.empty() ? "auth_token" : "pass"] = secret;
   return fmt::format("CONNECT {}\r\n", json::serialize(options));

@@ -6,8 +6,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "notify/publisher.h"
+#include "runtime/network.h"
 
 namespace drumlin::notify::nats {
 
@@ -28,6 +30,8 @@ struct ServerInfo {
   bool tls_required = false;
   bool tls_available = false;
   size_t max_payload = 0;
+  bool lame_duck = false;              // it is about to stop
+  std::vector<Endpoint> cluster = {};  // where its servers take clients
 };
 // kCorrupt.
 Result<ServerInfo> parse_info(std::string_view text);
