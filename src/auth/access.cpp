@@ -6,6 +6,7 @@
 
 #include "auth/minio_rules.h"
 #include "auth/policy/names.h"
+#include "auth/reserved_actions.h"
 #include "auth/rights.h"
 #include "base/search.h"
 #include "base/tenant.h"
@@ -306,7 +307,12 @@ Status authorize(const Principal& who, Action action, const Resource& on, const 
   if (owns && rules.policy == nullptr && rules.ownership != Ownership::kWriter) return {};
   if (rules.policy != nullptr) {
     DRUMLIN_ASSIGN(const bool allowed, by_policy(who, action, on, in, owns, by_object != nullptr));
-    if (allowed) return {};
+    if (allowed) {
+      const std::string_view reserved = why_reserved(who, *on.owner, action.name());
+      if (reserved.empty()) return {};
+      // As at AWS, an ACL that says so lets everybody replace it.
+      if (find_action(kByBucket, action) == nullptr) return denied(who, action, on, reserved);
+    }
   }
   // With ObjectWriter, the bucket's owner has no access to objects that others wrote.
   const bool by_writer = rules.ownership == Ownership::kWriter && by_object != nullptr;

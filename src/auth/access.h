@@ -2,8 +2,9 @@
 //
 // Root may do everything. A user without policies may create buckets and has full access to its
 // own. A user with policies may do what they allow instead (auth/rights.h), and a session is
-// limited by its policy. The bucket policy (auth/policy/policy.h) grants access to others. Its
-// denials also apply to the owner and to root, but root may always read, set and remove a policy.
+// limited by its policy. The bucket policy (auth/policy/policy.h) grants access to others, except
+// for a few actions (auth/reserved_actions.h). Its denials also apply to the owner and to root, but
+// root may always read, set and remove a policy.
 // If no policy decides, the ACLs of the bucket and the object may allow the request (auth/acl.h).
 // The metrics token allows metrics and health checks. Everything else is denied.
 //

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "auth/policy/statement.h"
+#include "auth/reserved_actions.h"
 #include "base/search.h"
 #include "base/tenant.h"
 #include "base/text/role_name.h"
@@ -57,6 +58,16 @@ PolicyActions actions_on(PolicyTarget target) {
   for (size_t i = 0; i < table.size(); ++i)
     out[i] = table[i].target == target;
   return out & ~actions_named({"kv:CreateNamespace", "kv:ListNamespaces"});
+}
+
+PolicyActions reserved_actions(const Principal& who, uint64_t owner) {
+  PolicyActions out;
+  // "Any user" includes those of the owner's tenant.
+  if (who.kind == Principal::Kind::kUser && who.user == kNobodysUser) return out;
+  const auto table = policy_actions();
+  for (size_t i = 0; i < table.size(); ++i)
+    out[i] = !why_reserved(who, owner, table[i].name).empty();
+  return out;
 }
 
 constexpr std::array<std::string_view, 7> kKindsOfAccess = {
@@ -388,6 +399,7 @@ void BucketReach::add_bucket_policy(const Subject& subject, Rules& out) {
   if (rules_.policy == nullptr) return;
   const bool is_holder = subject.identity == Identity::kAnyHolder;
   const PolicyActions deletes = actions_named({"s3:DeleteObject", "s3:DeleteObjectVersion"});
+  const PolicyActions reserved = reserved_actions(subject.who, owner_);
   const auto& statements = rules_.policy->statements();
   for (size_t i = 0; i < statements.size(); ++i) {
     const PolicyStatement& statement = statements[i];
@@ -400,6 +412,11 @@ void BucketReach::add_bucket_policy(const Subject& subject, Rules& out) {
       continue;
     }
     Scopes scopes = scopes_of(statement, subject, &bucket_policy_[i]);
+    if (statement.allows) {
+      for (ReachScope& scope : scopes)
+        scope.actions &= ~reserved;
+      std::erase_if(scopes, [](const ReachScope& each) { return each.actions.none(); });
+    }
     if (scopes.empty()) continue;
     for (ReachScope& scope : scopes) {
       if (statement.allows) break;

@@ -7,6 +7,7 @@
 
 #include "auth/policy/policy.h"
 #include "auth/policy/user_policy.h"
+#include "auth/reserved_actions.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "host/host.h"
@@ -105,7 +106,12 @@ Result<auth::PolicyDecision> simulate(const SimulateCommand& command, std::strin
   DRUMLIN_ASSIGN(const auth::PolicyContext context, context_of(command));
   const auth::PolicyDecision decision = policy->evaluate(command.action, key, context);
   why = policy->explain(decision);
-  return decision;
+  if (decision.effect != auth::PolicyDecision::Effect::kAllow || !command.user.empty())
+    return decision;
+  const auto reserved = auth::why_reserved(auth::Principal::anonymous(), 0, command.action);
+  if (reserved.empty()) return decision;
+  why = reserved;
+  return auth::PolicyDecision{auth::PolicyDecision::Effect::kDeny};
 }
 
 }  // namespace
