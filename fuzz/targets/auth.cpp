@@ -53,7 +53,8 @@ struct Request {
 
   VerifyResult verify() const {
     const std::vector<HeaderView> views = views_of(headers);
-    const auth::Verifier verifier{"us-east-1", auth::single_key(credentials())};
+    const auth::Verifier verifier{"us-east-1", auth::single_key(credentials()), true,
+                                  auth::HeaderV2::kAccepted};
     return verifier.verify({method, target, views}, now());
   }
   bool verifies() const { return std::holds_alternative<auth::Verified>(verify()); }
@@ -85,9 +86,8 @@ void as_sent(std::string_view text) {
   }
   DRUMLIN_CHECK_EQ(verified->access_key, credentials().access_key);
   // Version 2 signs no chunks.
-  DRUMLIN_CHECK_EQ(
-      verified->signature.size(),
-      request.target.find("AWSAccessKeyId") == std::string::npos ? size_t{64} : size_t{0});
+  DRUMLIN_CHECK(verified->signature.empty() ? verified->context.key.empty()
+                                            : verified->signature.size() == 64);
   DRUMLIN_CHECK_EQ(verified->payload == auth::PayloadKind::kExact,
                    !verified->payload_sha256.empty());
   Request bent = request;

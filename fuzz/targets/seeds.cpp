@@ -102,6 +102,11 @@ void auth_texts(Seeds& seeds) {
                 "&Expires=1369353600&Signature=" +
                 percent_encode(base64_encode(hmac_sha1(who.secret_key, text)), false) +
                 "\nHost: a.example\n");
+  const std::string dated = "x-amz-date:20130524T000000Z\n";
+  seeds.add("sigv4", "header-v2",
+            "\x00"s + "GET /b/k?acl\n" + dated + "Authorization: AWS " + who.access_key + ":" +
+                base64_encode(hmac_sha1(who.secret_key, "GET\n\n\n\n" + dated + "/b/k?acl")) +
+                "\n");
   seeds.add("sigv4", "bent",
             "\x01\x05path/\x01\x03k=v\x04host\x02\x01"
             "a\x02 b\x01"

@@ -29,8 +29,9 @@ struct RequestView {
   std::string_view method;
   std::string_view target;  // raw: path, and "?query" if there is one
   std::span<const HeaderView> headers;
-  std::optional<WallTime> date{};  // of its Date header, if that holds a date as HTTP writes them
-  std::string_view bucket = {};    // that the host names, and the path does not; Version 2 signs it
+  // Of x-amz-date, or without that header of Date, if it holds a date as HTTP writes them.
+  std::optional<WallTime> date{};
+  std::string_view bucket = {};  // that the host names, and the path does not; Version 2 signs it
   // Hex, of the whole body if that is known. For requests that do not say it.
   std::string_view body_sha256 = {};
 };

@@ -105,12 +105,12 @@ bool is_ambiguous(const RequestView& request, const Parameters& query, std::stri
   return std::adjacent_find(values.begin(), values.end(), std::not_equal_to()) != values.end();
 }
 
-// "name:value\n" each, in the order of their names. The expiry stands for x-amz-date.
-std::string amz_headers(const RequestView& request, const Parameters& query) {
+// "name:value\n" each, in the order of their names. In a URL the expiry stands for x-amz-date.
+std::string amz_headers(const RequestView& request, const Parameters& query, bool presigned) {
   std::map<std::string, std::string> joined;
   const auto add = [&](std::string_view name, std::string_view value) {
     std::string lower_name = lower(name);
-    if (!lower_name.starts_with("x-amz-") || lower_name == "x-amz-date") return;
+    if (!lower_name.starts_with("x-amz-") || (presigned && lower_name == "x-amz-date")) return;
     const auto [entry, is_new] = joined.try_emplace(std::move(lower_name), trim(value));
     if (!is_new) entry->second.append(",").append(trim(value));
   };
@@ -156,19 +156,57 @@ std::vector<std::string> resource_forms(std::string_view path) {
 // The part of the string to sign before the resource. Returns nullopt if a repeated value or a line
 // break in the query would let one string stand for two requests.
 std::optional<std::string> signed_head(const RequestView& request, const Parameters& query,
-                                       std::string_view expires) {
+                                       std::string_view time, bool presigned) {
   std::string out(request.method);
   for (const std::string_view name : {"content-md5", "content-type"}) {
     if (is_ambiguous(request, query, name)) return std::nullopt;
     out.append("\n").append(header_or_parameter(request, query, name));
   }
-  out.append("\n").append(expires).append("\n").append(amz_headers(request, query));
+  out.append("\n").append(time).append("\n").append(amz_headers(request, query, presigned));
   const bool clear = std::none_of(query.begin(), query.end(), [](const auto& parameter) {
     const std::string name = lower(parameter.first);
     return (name.starts_with("x-amz-") || name.starts_with("content-")) &&
            (name + parameter.second).find('\n') != std::string::npos;
   });
   return clear ? std::optional(out) : std::nullopt;
+}
+
+// What a query or an Authorization header says, not yet believed.
+struct ClaimV2 {
+  std::string_view access_key;
+  std::string_view signature;
+  std::vector<std::string_view> times;  // what the signer may have put into the line of the date
+  bool presigned = false;
+};
+
+VerifyResult check_claim(const RequestView& request, const Parameters& query, const ClaimV2& claim,
+                         const SecretLookup& secret_of) {
+  Verified out;
+  out.presigned = claim.presigned;
+  const std::string_view payload = header_or_parameter(request, query, "x-amz-content-sha256");
+  if (!payload.empty()) {
+    if (auto failed = read_payload(payload, out)) return std::move(*failed);
+  }
+  if (out.payload == PayloadKind::kStreamingSigned ||
+      out.payload == PayloadKind::kStreamingSignedTrailer) {
+    return AuthError{AuthFailure::kUnsupported,
+                     "Signed chunks need a request that is signed with AWS4-HMAC-SHA256."};
+  }
+  const std::optional<std::string> secret = secret_of(claim.access_key);
+  if (!secret.has_value()) return unknown_access_key();
+  out.access_key = claim.access_key;
+  const std::string chosen = subresources(query);
+  std::string path(cut(request.target, '?').first);
+  if (!request.bucket.empty()) path.insert(0, "/" + std::string(request.bucket));
+  for (const std::string_view time : claim.times) {
+    const std::optional<std::string> head = signed_head(request, query, time, claim.presigned);
+    if (!head.has_value()) break;
+    for (const std::string& resource : resource_forms(path)) {
+      const std::string made = base64_encode(hmac_sha1(*secret, *head + resource + chosen));
+      if (constant_time_equal(made, claim.signature)) return out;
+    }
+  }
+  return signature_mismatch();
 }
 
 }  // namespace
@@ -195,30 +233,36 @@ VerifyResult verify_presigned_v2(const RequestView& request, const Parameters& q
   if (now > WallTime(std::chrono::seconds(seconds))) {
     return AuthError{AuthFailure::kExpired, "Request has expired"};
   }
-  Verified out;
-  out.presigned = true;
-  const std::string_view payload = header_or_parameter(request, query, "x-amz-content-sha256");
-  if (!payload.empty()) {
-    if (auto failed = read_payload(payload, out)) return std::move(*failed);
+  return check_claim(request, query, {access_key, signature, {expires}, /*presigned=*/true},
+                     secret_of);
+}
+
+VerifyResult verify_header_v2(const RequestView& request, const Parameters& query,
+                              std::string_view authorization, WallTime now,
+                              const SecretLookup& secret_of) {
+  const std::string_view credential = trim(cut(authorization, ' ').second);
+  const size_t colon = credential.rfind(':');
+  if (colon == std::string_view::npos || colon == 0 || colon + 1 == credential.size()) {
+    return AuthError{AuthFailure::kMalformed,
+                     "The authorization header is malformed; expecting \"AWS KEY:SIGNATURE\"."};
   }
-  if (out.payload == PayloadKind::kStreamingSigned ||
-      out.payload == PayloadKind::kStreamingSignedTrailer) {
-    return AuthError{AuthFailure::kUnsupported,
-                     "Signed chunks need a request that is signed with AWS4-HMAC-SHA256."};
+  const std::vector<std::string_view> amz_dates = values_of(request, "x-amz-date");
+  const std::vector<std::string_view> dates = values_of(request, "date");
+  std::optional<WallTime> time = request.date;
+  if (!time && !amz_dates.empty()) time = parse_amz_date(amz_dates.front());
+  if (!time || amz_dates.size() > 1 || dates.size() > 1) {
+    return AuthError{AuthFailure::kInvalidDate,
+                     "AWS authentication requires a valid Date or x-amz-date header"};
   }
-  const std::optional<std::string> secret = secret_of(access_key);
-  if (!secret.has_value()) return unknown_access_key();
-  out.access_key = access_key;
-  const std::optional<std::string> head = signed_head(request, query, expires);
-  if (!head.has_value()) return signature_mismatch();
-  const std::string chosen = subresources(query);
-  std::string path(cut(request.target, '?').first);
-  if (!request.bucket.empty()) path.insert(0, "/" + std::string(request.bucket));
-  for (const std::string& resource : resource_forms(path)) {
-    const std::string made = base64_encode(hmac_sha1(*secret, *head + resource + chosen));
-    if (constant_time_equal(made, signature)) return out;
+  ClaimV2 claim{credential.substr(0, colon), credential.substr(colon + 1), dates};
+  // Beside x-amz-date, Amazon leaves the line of Date empty, and some clients do not.
+  if (!amz_dates.empty()) claim.times.emplace_back();
+  VerifyResult result = check_claim(request, query, claim, secret_of);
+  if (std::holds_alternative<Verified>(result) && std::chrono::abs(*time - now) > kMaxClockSkew) {
+    return AuthError{AuthFailure::kTimeSkewed,
+                     "The difference between the request time and the current time is too large."};
   }
-  return signature_mismatch();
+  return result;
 }
 
 VerifyResult verify_policy_v2(const SignedPolicy& form, const SecretLookup& secret_of) {

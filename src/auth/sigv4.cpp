@@ -78,6 +78,15 @@ AuthError other_mechanism() {
                    "AWS4-HMAC-SHA256."};
 }
 
+// s3cmd changes to Version 4 if it gets exactly Amazon's message, so nothing is added for it. It is
+// known by sending x-amz-date and no User-Agent.
+AuthError header_v2_is_off(const RequestView& request) {
+  AuthError error = other_mechanism();
+  if (!values_of(request, "user-agent").empty() || values_of(request, "x-amz-date").empty())
+    error.message += " To accept Signature Version 2, set auth.header_v2 = true on the server.";
+  return error;
+}
+
 std::optional<AuthError> parse_header(std::string_view text, Claim& claim) {
   if (text.substr(0, kAlgorithm.size()) != kAlgorithm || text.size() == kAlgorithm.size() ||
       text[kAlgorithm.size()] != ' ') {
@@ -439,6 +448,10 @@ VerifyResult Verifier::verify(const RequestView& request, WallTime now,
   }
   if (authorization.empty()) return AuthError{AuthFailure::kMissing, "Access Denied"};
   if (authorization.size() > 1) return malformed("the header is repeated.", false);
+  if (header_v2 != HeaderV2::kUnsupported && is_header_v2(authorization[0])) {
+    if (header_v2 == HeaderV2::kTurnedOff) return header_v2_is_off(request);
+    return verify_header_v2(request, query, authorization[0], now, secret_of);
+  }
   return verify_header(request, authorization[0], now, *this, secret_of);
 }
 

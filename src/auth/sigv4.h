@@ -5,7 +5,7 @@
 // A request is good if its signature covers method, path, query, host, every x-amz-* header and
 // a payload declaration, was made with the secret of a known key, for our region and service "s3",
 // at most 15 minutes away from our clock. In which forms a client may sign them: auth/canonical.h.
-// Presigned queries of Version 2 go through the same Verifier: auth/sigv2.h.
+// Requests of Version 2 go through the same Verifier: auth/sigv2.h.
 // https://docs.aws.amazon.com/AmazonS3/latest/API/sigv4-auth-using-authorization-header.html
 #pragma once
 
@@ -55,10 +55,18 @@ struct SignedPolicy {
   std::string_view access_key;  // of Version 2
 };
 
+// What becomes of an Authorization header of Version 2.
+enum class HeaderV2 : uint8_t {
+  kUnsupported,
+  kTurnedOff,  // the refusal names the setting
+  kAccepted,
+};
+
 struct Verifier {
   std::string region;  // empty: any
   SecretLookup lookup;
   bool presigned_v2 = true;  // false: such queries and forms are refused as unsupported
+  HeaderV2 header_v2 = HeaderV2::kUnsupported;
   mutable SigningKeys keys{};
   std::string_view service = "s3";
 

@@ -29,6 +29,7 @@ s3::Settings s3_settings(const Frontends::Parts& node) {
   out.secret_key = config.secret_key;
   out.region = config.region;
   out.presigned_v2 = config.presigned_v2;
+  out.header_v2 = config.header_v2;
   out.tls = node.configured.tls != nullptr;
   out.iam = config.admin_on_s3_port;
   out.any_region = config.any_region;
@@ -95,7 +96,8 @@ api::Settings api_settings(const Frontends::Parts& node, const s3::Settings& of_
           config.s3_url,
           config.s3_port,
           config.lifecycle_day,
-          of_s3.webhooks};
+          of_s3.webhooks,
+          config.encrypts};
 }
 
 api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {

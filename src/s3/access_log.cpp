@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "auth/policy/context.h"
+#include "auth/sigv2.h"
 #include "base/hash/digest.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
@@ -126,7 +127,8 @@ struct HowSigned {
   std::string_view by = kEmptyField;
 };
 HowSigned how_signed(const http::RequestHead& head, const Target& target) {
-  if (head.headers.has("Authorization")) return {"SigV4", "AuthHeader"};
+  if (const auto authorization = head.headers.find("Authorization"))
+    return {auth::is_header_v2(*authorization) ? "SigV2" : "SigV4", "AuthHeader"};
   if (target.query.has("X-Amz-Signature")) return {"SigV4", "QueryString"};
   if (target.query.has("AWSAccessKeyId")) return {"SigV2", "QueryString"};
   return {};

@@ -1,10 +1,11 @@
-// auth: URLs presigned with Signature Version 2, as the documentation and as botocore make them.
+// auth: URLs and headers of Signature Version 2, as the documentation and as botocore make them.
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
 #include "auth/sigv4.h"
+#include "base/hash/digest.h"
 
 namespace drumlin::auth {
 namespace {
@@ -115,6 +116,42 @@ TEST(SigV2, ErrorsHaveAmazonsMessages) {
   EXPECT_EQ(judge("HEAD", good + kEnd, {{"x-amz-content-sha256", kStreamingSignedText}}),
             "Signed chunks need a request that is signed with AWS4-HMAC-SHA256.");
   EXPECT_NE(judge("HEAD", good + kEnd, {{"Authorization", "AWS a:b"}}), "good");
+}
+
+// `time`: of the header that dates the request, which the HTTP room parses.
+std::string judge_header(const std::vector<HeaderView>& headers,
+                         std::optional<WallTime> time = at(kExpires)) {
+  const Verifier verifier{"us-east-1", single_key(kSigner), true, HeaderV2::kAccepted};
+  const VerifyResult result = verifier.verify({"GET", "/photos/a", headers, time}, at(kExpires));
+  const auto* const error = std::get_if<AuthError>(&result);
+  return error == nullptr ? "good" : error->message;
+}
+
+std::string header_over(const std::string& text) {
+  return "AWS DRUMLINEXAMPLEKEY:" + base64_encode(hmac_sha1(kSigner.secret_key, text));
+}
+
+TEST(SigV2, AHeaderIsDatedByDateOrAmzDate) {
+  const std::string date = "Sun, 20 Dec 2026 13:00:00 GMT";
+  const std::string by_date = header_over("GET\n\n\n" + date + "\n/photos/a");
+  EXPECT_EQ(judge_header({{"Authorization", by_date}, {"Date", date}}), "good");
+  EXPECT_EQ(judge_header({{"Authorization", by_date}, {"Date", date}, {"x-amz-date", date}}),
+            kMismatch);
+  for (const std::string line : {"", "earlier"}) {
+    const std::string by_amz =
+        header_over("GET\n\n\n" + line + "\nx-amz-date:" + date + "\n/photos/a");
+    EXPECT_EQ(judge_header({{"Authorization", by_amz}, {"Date", "earlier"}, {"x-amz-date", date}}),
+              "good");
+  }
+  const std::string undated = header_over("GET\n\n\n\n/photos/a");
+  EXPECT_EQ(judge_header({{"Authorization", undated}, {"Date", date}}), kMismatch);
+  EXPECT_EQ(judge_header({{"Authorization", undated}}, std::nullopt),
+            "AWS authentication requires a valid Date or x-amz-date header");
+}
+
+TEST(SigV2, AHeaderNeedsKeyAndSignature) {
+  for (const char* const header : {"AWS key", "AWS key:", "AWS :c2ln"})
+    EXPECT_NE(judge_header({{"Authorization", header}}).find("malformed"), std::string::npos);
 }
 
 TEST(SigV2, IsTurnedOff) {
