@@ -1,4 +1,4 @@
 drumlin_room(
   NAME iam COLD
-  DEPS base runtime http auth store xml oidc identity
+  DEPS base runtime http auth shard store xml oidc identity
   LIBS Boost::json)

@@ -7,8 +7,22 @@
 #include "base/text/role_name.h"
 #include "base/text/text.h"
 #include "base/text/utf8.h"
+#include "iam/letter_case.h"
 
 namespace drumlin::iam {
+namespace {
+
+// The audit log gets the stored spelling, so that a search for it finds the request.
+void note_spelling(const Subject& subject, Answer& answer) {
+  const std::string stored = subject.resource();
+  const auto correct = [&](std::string& noted) {
+    if (lower(noted) == lower(stored)) noted = stored;
+  };
+  correct(answer.resource);
+  std::ranges::for_each(answer.related, correct);
+}
+
+}  // namespace
 
 Status invalid_input(std::string message) {
   return {Code::kInvalidArgument, std::move(message)};
@@ -70,7 +84,11 @@ Result<Subject> Call::find(Type wanted) const {
       given = without_tenant(own->name);
       answer.resource = "user/" + own->name;
     }
-    if (only_own && !(is_user && given == without_tenant(own->name))) {
+    const auto is_caller = [&] {
+      const auto spelling = stored_spelling(*table, wanted, tenant(), given);
+      return is_user && spelling.ok() && *spelling == without_tenant(own->name);
+    };
+    if (only_own && !is_caller()) {
       return Status(Code::kPermissionDenied,
                     "admin:ManageOwnKeys covers only the caller itself: leave out UserName");
     }
@@ -80,8 +98,13 @@ Result<Subject> Call::find(Type wanted) const {
     return invalid_input(
         fmt::format("{} must be like arn:aws:iam:::{}/NAME", names.parameter, names.noun));
   }
-  auto found = by_arn ? find_by_arn(*table, wanted, tenant(), name_in_arn(given, wanted))
-                      : find_subject(*table, wanted, tenant(), given);
+  const std::string_view whole = by_arn ? name_in_arn(given, wanted) : given;
+  const size_t name_at = by_arn ? whole.rfind('/') + 1 : 0;
+  DRUMLIN_ASSIGN(std::string name,
+                 stored_spelling(*table, wanted, tenant(), whole.substr(name_at)));
+  name.insert(0, whole.substr(0, name_at));
+  auto found = (by_arn ? find_by_arn : find_subject)(*table, wanted, tenant(), name);
+  if (found && name != whole) note_spelling(*found, answer);
   if (found) return std::move(*found);
   if (given.starts_with("arn:aws:iam::aws:policy/")) {
     return Status(Code::kNotFound,
@@ -103,7 +126,7 @@ Result<std::vector<Subject>> Call::page(const std::vector<Type>& types, const Fi
     const bool resumes = marker.starts_with(label);
     if (truncated || (!resumes && marker > label)) continue;
     const std::string after = resumes ? marker.substr(label.size()) : "";
-    each_name(*table, each, tenant(), after, [&](std::string_view name) {
+    each_listed_name(*table, each, tenant(), after, [&](std::string_view name) {
       const std::string stored = stored_name(each, tenant(), name);
       if (!keep(each, stored) ||
           !std::string("/").append(table->path_of(names_of(each).kind, stored)).starts_with(path)) {

@@ -1,16 +1,36 @@
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "base/hash/digest.h"
 #include "iam/actions.h"
+#include "shard/users/table_space.h"
 
 namespace drumlin::iam {
+namespace {
+
+// Of a user with a key.
+constexpr uint64_t kTypicalRecordBytes = 300;
+
+// A group keeps it when it is renamed, and a later group of its former name has another.
+std::string source_of_id(const Subject& subject) {
+  const shard::GroupRecord* const group = subject.group;
+  if (group != nullptr && group->serial != 0)
+    return fmt::format("group {} {}", group->serial, unix_nanos(group->created));
+  if (group != nullptr && !group->first_name.empty())
+    return Subject(Type::kGroup, subject.tenant, without_tenant(group->first_name)).resource();
+  return subject.resource();
+}
+
+}  // namespace
 
 // That of a user or role is its owner ID, which ACLs and GetCallerIdentity use.
 std::string id_of(const Call& call, const Subject& subject) {
   constexpr size_t kDigits = 32;
   if (subject.user != nullptr)
     return auth::canonical_user_id(subject.user->id, call.request.root_access_key);
-  return hex(sha256(subject.resource())).substr(0, kDigits);
+  return hex(sha256(source_of_id(subject))).substr(0, kDigits);
 }
 
 size_t attachment_count(const Call& call, std::string_view policy) {
@@ -68,7 +88,6 @@ void describe_all(const Call& call, const std::vector<Subject>& subjects, std::s
     describe(call, subject, out.child("member"));
 }
 
-// Without quotas for the numbers of users, groups and policies: only their bytes are limited.
 Status get_account_summary(Call& call) {
   const auto count = [&](Type type) {
     size_t out = 0;
@@ -82,17 +101,30 @@ Status get_account_summary(Call& call) {
     return out;
   };
   const uint32_t level = call.table->has_journal() ? shard::kKeyDetails : shard::kImports;
-  const std::pair<std::string_view, size_t> entries[] = {
-      {"Users", count(Type::kUser)},
-      {"Groups", count(Type::kGroup)},
-      {"Roles", count(Type::kRole)},
-      {"Policies", count(Type::kPolicy)},
+  size_t policies_in_use = 0;
+  each_name(*call.table, Type::kPolicy, call.tenant(), {}, [&](std::string_view name) {
+    if (attachment_count(call, stored_name(Type::kPolicy, call.tenant(), name)) > 0)
+      ++policies_in_use;
+    return true;
+  });
+  const size_t users = count(Type::kUser);
+  const size_t groups = count(Type::kGroup);
+  const size_t roles = count(Type::kRole);
+  const size_t policies = count(Type::kPolicy);
+  constexpr size_t kInlineBytes = shard::kMaxPoliciesOfOne * auth::kMaxPolicyBytes;
+  std::vector<std::pair<std::string_view, size_t>> entries = {
+      {"Users", users},
+      {"Groups", groups},
+      {"Roles", roles},
+      {"Policies", policies},
+      {"PolicyVersionsInUse", policies_in_use},
       {"Providers", count(Type::kProvider)},
       {"InstanceProfiles", 0},
       {"ServerCertificates", 0},
       {"MFADevices", 0},
       {"MFADevicesInUse", 0},
       {"AccountMFAEnabled", 0},
+      {"AccountPasswordPresent", 0},
       {"AccountSigningCertificatesPresent", 0},
       {"AccountAccessKeysPresent", call.tenant() == kDefaultTenant ? 1 : 0},  // root's
       {"AccessKeysPerUserQuota", shard::max_keys_of_user(level)},
@@ -102,7 +134,24 @@ Status get_account_summary(Call& call) {
       {"AttachedPoliciesPerRoleQuota", shard::kMaxPoliciesOfOne},
       {"PolicySizeQuota", auth::kMaxPolicyBytes},
       {"VersionsPerPolicyQuota", kMaxPolicyVersions},
+      {"AssumeRolePolicySizeQuota", auth::kMaxPolicyBytes},
+      {"UserPolicySizeQuota", kInlineBytes},
+      {"GroupPolicySizeQuota", kInlineBytes},
+      {"RolePolicySizeQuota", kInlineBytes},
+      {"InstanceProfilesQuota", 0},
+      {"ServerCertificatesQuota", 0},
+      {"SigningCertificatesPerUserQuota", 0},
   };
+  // Only the bytes of all these together are limited, so each quota is an estimate. It would be far
+  // too high for the limits of earlier feature levels.
+  if (call.table->has_journal()) {
+    const size_t room = shard::max_table_bytes(call.tenant()) / kTypicalRecordBytes;
+    entries.insert(entries.end(), {{"UsersQuota", std::max(room, users)},
+                                   {"GroupsQuota", std::max(room, groups)},
+                                   {"RolesQuota", std::max(room, roles)},
+                                   {"PoliciesQuota", std::max(room, policies)},
+                                   {"PolicyVersionsInUseQuota", std::max(room, policies_in_use)}});
+  }
   const XmlNode summary = call.result.child("SummaryMap");
   for (const auto& [key, value] : entries) {
     const XmlNode entry = summary.child("entry");

@@ -8,7 +8,7 @@ import unittest
 
 import iam_test
 from iam_test import READ, ROOT_ARN, WRITE, Key, WithIam, key_of, trust
-from with_api import Json, eventually
+from with_api import Json, at_newest_level, eventually
 from with_oidc import CLIENT_ID, Provider
 from with_sessions import allow
 from world import BINARY
@@ -284,6 +284,14 @@ class AsAtAws(WithPolicies):
         self.assert_error("NoSuchEntity", 404, self.iam.get_user, UserName=name)
         self.assert_error("NoSuchEntity", 404, self.iam.get_group, GroupName="old")
 
+    def test_a_group_keeps_its_id_and_passes_it_to_no_other(self) -> None:
+        first, second = self.name(), self.name()
+        made = self.iam.create_group(GroupName=first)["Group"]["GroupId"]
+        self.iam.update_group(GroupName=first, NewGroupName=second)
+        self.assertEqual(self.iam.get_group(GroupName=second)["Group"]["GroupId"], made)
+        self.as_root(201, "POST", "/v1/groups", {"name": first})
+        self.assertNotEqual(self.iam.get_group(GroupName=first)["Group"]["GroupId"], made)
+
     def test_a_rename_is_refused_while_a_policy_depends_on_the_name(self) -> None:
         name, other = self.user()[0], self.user()[0]
         arn = f"arn:aws:iam:::user/{name}"
@@ -368,6 +376,8 @@ class AsAtAws(WithPolicies):
                          [tenant, tenant + "-", tenant + "0"])
         summary = own.get_account_summary()["SummaryMap"]
         self.assertEqual([summary[each] for each in ("Users", "Groups", "Roles", "Policies")], [6, 1, 1, 2])
+        self.assertEqual([summary[each] for each in ("UsersQuota", "RolePolicySizeQuota", "PolicyVersionsInUse")],
+                         [((16 << 20) + (16 << 10)) // 300, 20 * (20 << 10), 2])
 
 
 class AmazonsDefaults(WithPolicies):
@@ -381,6 +391,44 @@ class AmazonsDefaults(WithPolicies):
         s3.create_bucket(Bucket="of-the-user")
         s3.put_object(Bucket="of-the-user", Key="k")
         self.assertEqual(self.rights(key), "", "the account does not make all buckets its own")
+
+    def test_listing_buckets_needs_a_policy(self) -> None:
+        name, key = self.user()
+        role = self.iam.create_role(RoleName=self.name(), AssumeRolePolicyDocument=json.dumps(trust("*")))["Role"]
+        self.denied(self.client("s3", self.assume(role["Arn"])).list_buckets)
+        s3 = self.client("s3", key)
+        self.denied(s3.list_buckets)
+        self.put(name, *READ["Statement"])
+        self.denied(s3.list_buckets)
+        for action in ("s3:ListBucket", "s3:ListAllMyBuckets"):
+            self.put(name, *allow(action, resource="*")["Statement"])
+            self.assertIn("shared", [each["Name"] for each in s3.list_buckets()["Buckets"]])
+
+    def test_names_are_found_and_listed_in_any_letter_case(self) -> None:
+        for kind, more in (("User", {}), ("Group", {}), ("Role", {"AssumeRolePolicyDocument": json.dumps(trust("*"))})):
+            names = ["anna", "Bert", "carl", "Dana"]
+            for name in names:
+                getattr(self.iam, "create_" + kind.lower())(**{kind + "Name": name}, Path="/mixed/", **more)
+            pages = self.iam.get_paginator(f"list_{kind.lower()}s").paginate(
+                PathPrefix="/mixed/", PaginationConfig={"PageSize": 1})
+            self.assertEqual([each[kind + "Name"] for page in pages for each in page[kind + "s"]], names)
+            found = getattr(self.iam, "get_" + kind.lower())(**{kind + "Name": "dana"})
+            self.assertEqual(found[kind][kind + "Name"], "Dana")
+        arn = self.iam.create_policy(PolicyName="Mixed", PolicyDocument=json.dumps(READ))["Policy"]["Arn"]
+        self.iam.add_user_to_group(GroupName="DANA", UserName="bert")
+        self.iam.attach_group_policy(GroupName="dana", PolicyArn=arn.lower())
+        self.assertEqual(self.rights(key_of(self.iam.create_access_key(UserName="BERT"))), "r")
+        self.assert_error("NoSuchEntity", 404, self.iam.get_policy, PolicyArn="arn:aws:iam:::policy/WriteOnly")
+
+    def test_another_letter_case_evades_no_denial(self) -> None:
+        self.iam.create_user(UserName="Boss")
+        key = self.user_with(*allow("admin:*", resource="*")["Statement"], deny("iam:*", "arn:aws:iam:::user/Boss"))[1]
+        self.denied(self.client("iam", key).create_access_key, UserName="boss")
+        self.iam.create_user(UserName="Self")
+        self.put("Self", *allow("admin:ManageOwnKeys", resource="*")["Statement"])
+        own = self.client("iam", key_of(self.iam.create_access_key(UserName="Self")))
+        own.list_access_keys(UserName="self")
+        self.denied(own.list_access_keys, UserName="boss")
 
     def test_an_unknown_role_is_an_error(self) -> None:
         for arn in (ANY_ROLE, "arn:no:such:role:here"):
@@ -441,6 +489,32 @@ class AmazonsDefaults(WithPolicies):
             "Effect": "Allow", "Principal": "*", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::theirs",
             "Condition": {"ArnEquals": {"aws:PrincipalArn": f"{arn}{tenant}/admin"}}})))
         self.denied(self.client("s3", twin).list_objects_v2, Bucket="theirs")
+
+
+class FromEarlierDays(WithPolicies):
+    """What was created below feature level 25, and without auth.strict."""
+
+    SETTINGS = {"cluster.features": "24"}
+
+    def test_it_stays_usable(self) -> None:
+        for name in ("dana", "Eve", "Dana"):
+            self.iam.create_user(UserName=name)
+        self.assert_error("NoSuchEntity", 404, self.iam.get_user, UserName="eve")
+        group = self.iam.create_group(GroupName="eng/old")["Group"]["GroupId"]
+        self.world.cluster.stop()
+        self.world.cluster.settings = {name: value for name, value in self.world.cluster.settings.items()
+                                       if name != "cluster.features"} | {"auth.strict": "true"}
+        self.world.cluster.start()
+        eventually(lambda: at_newest_level(self.world))
+        pages = self.iam.get_paginator("list_users").paginate(PaginationConfig={"PageSize": 1})
+        self.assertEqual([each["UserName"] for page in pages for each in page["Users"]], ["Dana", "dana", "Eve"])
+        self.invalid("Dana or dana", self.iam.delete_user, UserName="DANA")
+        self.iam.delete_user(UserName="dana")
+        self.assertEqual(self.iam.get_user(UserName="dana")["User"]["UserName"], "Dana")
+        for before, after in (("ENG/old", "new"), ("new", "newer")):
+            self.iam.update_group(GroupName=before, NewGroupName=after)
+            self.assertEqual(self.iam.get_group(GroupName=after)["Group"]["GroupId"], group)
+        self.assertNotEqual(self.iam.create_group(GroupName="eng/old")["Group"]["GroupId"], group)
 
 
 class BeforeTheUpgrade(WithPolicies):

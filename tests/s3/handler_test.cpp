@@ -135,6 +135,8 @@ TEST_F(S3Test, ListBucketsInPages) {
   EXPECT_EQ(brief(call("GET", "/?continuation-token=abc")), "400 InvalidArgument");
   EXPECT_EQ(brief(call("GET", "/?max-buckets=-1")), "400 InvalidArgument");
   EXPECT_EQ(brief(call("GET", "/?max-buckets=0")), "400 InvalidArgument");
+  EXPECT_EQ(brief(call("GET", "/?max-buckets=10000")), "200");
+  EXPECT_EQ(brief(call("GET", "/?max-buckets=10001")), "400 InvalidArgument");
 }
 
 TEST_F(S3Test, GetAndHead) {

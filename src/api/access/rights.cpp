@@ -30,7 +30,7 @@ Result<auth::Offers> offers_of(const AdminCall& call, const std::string& bucket,
 Result<Response> show_rights_without_bucket(const AdminCall& call, const auth::OfferQuery& query) {
   boost::json::array actions;
   for (const auth::Action action : {auth::Action("s3:CreateBucket"), {"kv:CreateNamespace"}}) {
-    if (auth::may_create_some(query.who, action)) actions.emplace_back(action.name());
+    if (auth::may_on_some_bucket(query.who, action)) actions.emplace_back(action.name());
   }
   boost::json::array buckets;
   for (const std::string& name : auth::buckets_named_for(query)) {
@@ -79,6 +79,8 @@ Result<Response> show_rights(const AdminCall& call) {
     }
     out["webhooks"] = boost::json::value_from(receivers);
   }
+  if (bucket && contains(offers->actions, std::string_view("s3:GetEncryptionConfiguration")))
+    out["encrypts_by_default"] = call.services.settings.encrypts;
   return json_response(out);
 }
 

@@ -170,7 +170,7 @@ Offers offers_in(const Resource& bucket, const OfferQuery& query) {
   return OfferFinder(bucket, query).find();
 }
 
-bool may_create_some(const Principal& who, Action action) {
+bool may_on_some_bucket(const Principal& who, Action action) {
   if (!owner_filter(who, {}).ok()) return false;
   if (!who.rights) return true;
   const auto allow = [&](const std::vector<Rights::Named>& policies) {

@@ -34,8 +34,8 @@ struct Offers {
 // REQUIRES: `bucket` has its name, owner and rules. It may be that of a namespace.
 Offers offers_in(const Resource& bucket, const OfferQuery& query);
 
-// Whether the caller may create buckets, or namespaces, of some name.
-bool may_create_some(const Principal& who, Action action);
+// Whether the caller's own policies allow the action for some bucket or namespace, denials aside.
+bool may_on_some_bucket(const Principal& who, Action action);
 // The buckets that the caller's policies name without wildcards, in ascending order.
 std::vector<std::string> buckets_named_for(const OfferQuery& query);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "auth/minio_rules.h"
+#include "auth/reach/offers.h"
 #include "s3/access/actions.h"
 #include "s3/multipart/upload.h"
 #include "s3/routes.h"
@@ -24,6 +25,22 @@ auth::Principal with_right_to_list(auth::Principal who) {
   rights.policies.push_back({"readonly", *auth::built_in_policy("readonly")});
   who.rights = std::make_shared<const auth::Rights>(std::move(rights));
   return who;
+}
+
+// With auth.strict, a caller to whom no policy could show a bucket is refused, as at AWS. Otherwise
+// its list is just empty.
+Status may_list_buckets(store::Store& store, const auth::Principal& who, Instant deadline) {
+  if (!who.rights || !who.rights->needs_policy ||
+      auth::may_on_some_bucket(who, "s3:ListAllMyBuckets") ||
+      auth::may_on_some_bucket(who, "s3:ListBucket") ||
+      (auth::has_minio_policy(*who.rights) &&
+       auth::may_on_some_bucket(who, "s3:GetBucketLocation"))) {
+    return {};
+  }
+  DRUMLIN_ASSIGN(const auto table, store.ask(store::GetUsers{}, store::for_front(deadline)));
+  if (!table->settings().strict) return {};
+  return {Code::kPermissionDenied,
+          who.name + " may not s3:ListAllMyBuckets: no policy allows it, or s3:ListBucket"};
 }
 
 }  // namespace
@@ -96,8 +113,9 @@ Outcome<Caller> Callers::admit(auth::Principal principal, const AdmissionRequest
     if (access.who.rights || !target.bucket.empty()) {
       access.in.context = policy_context(asking, access.who, settings_);
     }
-    const auto only = auth::owner_filter(access.who, access.in);
-    return only.ok() ? Outcome<Caller>(std::move(caller)) : from_store(only.status());
+    Status may = auth::owner_filter(access.who, access.in).status();
+    if (may.ok() && target.bucket.empty()) may = may_list_buckets(store_, access.who, deadline);
+    return may.ok() ? Outcome<Caller>(std::move(caller)) : from_store(may);
   }
   const auto with_context = [&] {
     access.in.context = policy_context(asking, access.who, settings_);

@@ -15,9 +15,13 @@ constexpr std::string_view kTokenScope;  // no bucket: never the scope of a toke
 
 Outcome<store::ListBuckets> wanted(const Query& query, const identity::RootKeys& root) {
   store::ListBuckets out;
-  DRUMLIN_S3_ASSIGN(out.limit, parse_limit(query, "max-buckets", kMaxBuckets));
-  if (out.limit == 0) {
-    return invalid_argument("max-buckets must be between 1 and 10000", "max-buckets", "0");
+  // Unlike max-keys, a larger number is refused, not reduced.
+  const std::string_view given = query.get("max-buckets");
+  DRUMLIN_S3_ASSIGN(out.limit,
+                    parse_limit(query, "max-buckets", kMaxBuckets + (given.empty() ? 0 : 1)));
+  if (out.limit == 0 || out.limit > kMaxBuckets) {
+    return invalid_argument("Argument max-buckets must be an integer between 1 and 10000",
+                            "max-buckets", given);
   }
   out.prefix = query.get("prefix");
   if (const std::string_view token = query.get("continuation-token"); !token.empty()) {

@@ -85,6 +85,8 @@ Result<Reply> rename_group(const Context& c, const Rename& rename, TableChange& 
   if (!group) return no_such_group(rename.from);
   GroupRecord renamed = *group;
   renamed.name = rename.to;
+  if (c.state.level >= kGroupIds && group->serial == 0 && group->first_name.empty())
+    renamed.first_name = rename.from;
   change.replace(*group, renamed);
   DRUMLIN_ASSIGN(const auto members, users_with(c, rename.from, &UserRecord::groups, SIZE_MAX));
   for (const UserRecord& member : members) {
@@ -145,7 +147,12 @@ Result<Reply> add_group(const Context& c, const CreateGroup& create, TableChange
   }
   DRUMLIN_ASSIGN(const auto too_many, old_limits::check_new_group(c));
   if (too_many) return *too_many;
-  change.add(GroupRecord{create.group, c.date(), {}});
+  GroupRecord group{create.group, c.date(), {}};
+  if (c.state.level >= kGroupIds) {
+    DRUMLIN_ASSIGN(const UsersMeta meta, read_users_meta(c));
+    group.serial = next_table_version(c, meta);
+  }
+  change.add(group);
   return Reply();
 }
 

@@ -111,6 +111,8 @@ void fields(A& a, PolicyRecord& v) {
 template <typename A>
 void fields(A& a, GroupRecord& v) {
   a(v.name, v.created, v.policies);
+  a.added(1, v.serial, kGroupIds);
+  a.added(2, v.first_name, kGroupIds);
   // A release that ignored it would give the members their rights back.
   a.required(128, "disabled group", v.disabled, kDisabledGroups);
 }

@@ -32,6 +32,9 @@ struct GroupRecord {
   WallTime created{};
   std::vector<std::string> policies;  // names
   bool disabled = false;              // its policies deny as before, and allow nothing
+  // From the level kGroupIds on, a group's IAM id follows from one of these, which a rename keeps.
+  uint64_t serial = 0;          // the table's version at its creation; 0: created below that level
+  std::string first_name = {};  // of a group without a serial, once it has been renamed
   bool operator==(const GroupRecord&) const = default;
 };
 
