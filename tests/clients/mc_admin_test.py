@@ -291,9 +291,16 @@ class McAdmin(WithMc):
         watcher = self.alias(self.new_user(unique("watcher"), allow("admin:ViewStatus")))
         self.assertIn("admin:ViewUsage", self.admin("info", watcher)[0]["info"]["usage"]["error"])
 
+    def test_policy_entities_stay_in_the_tenant(self) -> None:
+        self.admin("policy", "attach", "d", "readonly", "--user", self.add_user().name)
+        admin = self.alias(self.new_user(f"{self.new_tenant()}/admin", "admin"))
+        name = self.add_user(admin).name
+        self.admin("policy", "attach", admin, "readonly", "--user", name)
+        found = self.admin("policy", "entities", admin, "--policy", "readonly")[0]["result"]["policyMappings"]
+        self.assertEqual(found, [{"policy": "readonly", "users": [name], "groups": None}])
+
     def test_other_commands_name_their_replacement(self) -> None:
-        for command, words in (("admin policy entities d", "drumlin admin policy list"),
-                               ("admin heal d", "drumlin admin verify"),
+        for command, words in (("admin heal d", "drumlin admin verify"),
                                ("admin config get d region", "drumlin server --explain-settings"),
                                ("admin rebalance start d", "drumlin admin balance"),
                                ("admin decommission status d", "drumlin admin cluster"),

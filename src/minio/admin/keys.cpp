@@ -127,6 +127,16 @@ json::array service_accounts_of(const AdminCall& call, const shard::UserRecord* 
   return out;
 }
 
+// For a key that AdminCall::table does not have yet.
+Status disable_new_key(AdminCall& call, const std::string& key) {
+  call.subjects.emplace_back("disable");
+  auto table = call.ask(store::GetUsers{/*now=*/true});
+  const Status done = table.ok() ? keys_in(call, std::move(*table)).update(key, {.enabled = false})
+                                 : table.status();
+  if (done.ok()) return {};
+  return done.with_suffix("; the key " + key + " exists, and may be enabled: disable or remove it");
+}
+
 // By the names that mc uses. Null stands for root.
 using Parents = std::map<std::string, const shard::UserRecord*>;
 
@@ -222,6 +232,7 @@ Result<std::string> add_key(AdminCall& call) {
   DRUMLIN_ASSIGN(const shard::CreateKey made,
                  parent != nullptr ? keys_of(call).create(user, key, wanted)
                                    : create_with_user(call, user, key, wanted, give_all_rights));
+  if (!request.enabled) DRUMLIN_TRY(disable_new_key(call, key));
   const json::object credentials{
       {"accessKey", key}, {"secretKey", made.secret}, {"expiration", expiration_of(made.details)}};
   return json::serialize(json::object{{"credentials", credentials}});

@@ -228,12 +228,16 @@ Result<std::string> translate_whole(AdminCall& call, std::string_view text, cons
   return call.refuse({400, "XMinioMalformedIAMPolicy"}, out.status().message());
 }
 
-std::string shown_policies(const std::vector<std::string>& stored) {
+std::set<std::string_view> shown_policy_names(const std::vector<std::string>& stored) {
   std::set<std::string_view> names;
   for (const std::string& policy : stored)
     names.insert(shown_policy(policy));
   names.erase("");
-  return fmt::format("{}", fmt::join(names, ","));
+  return names;
+}
+
+std::string shown_policies(const std::vector<std::string>& stored) {
+  return fmt::format("{}", fmt::join(shown_policy_names(stored), ","));
 }
 
 Status attach_no_rights(const AdminCall& call, const std::string& user) {

@@ -4,6 +4,7 @@
 // nothing in MinIO, but may use its own buckets here. So users get kNoRights, hidden from mc.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,7 +14,9 @@
 
 namespace drumlin::minio {
 
-// "a,b", by the names that mc uses.
+// By the names that mc uses, which point into `stored`.
+std::set<std::string_view> shown_policy_names(const std::vector<std::string>& stored);
+// The same as "a,b".
 std::string shown_policies(const std::vector<std::string>& stored);
 
 // Refuses a policy of which a part would be lost. Yields.

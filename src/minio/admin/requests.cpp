@@ -146,9 +146,10 @@ Result<UserRequest> parse_user_request(std::string_view body) {
 }
 
 Result<KeyRequest> parse_key_request(std::string_view body) {
-  DRUMLIN_ASSIGN(const BodyFields fields,
-                 BodyFields::parse(body, {"targetUser", "accessKey", "secretKey", "name",
-                                          "description", "comment", "expiration", "policy"}));
+  DRUMLIN_ASSIGN(
+      const BodyFields fields,
+      BodyFields::parse(body, {"targetUser", "accessKey", "secretKey", "name", "description",
+                               "comment", "expiration", "policy", "status"}));
   KeyRequest out;
   DRUMLIN_ASSIGN(out.user, fields.text("targetUser"));
   DRUMLIN_ASSIGN(out.access_key, fields.text("accessKey"));
@@ -160,6 +161,11 @@ Result<KeyRequest> parse_key_request(std::string_view body) {
   DRUMLIN_ASSIGN(out.fields.expires, fields.time("expiration"));
   if (out.fields.expires == WallTime()) out.fields.expires.reset();
   DRUMLIN_ASSIGN(out.fields.policy, fields.policy("policy"));
+  // Only minio-py sends it.
+  DRUMLIN_ASSIGN(const std::string status, fields.text("status"));
+  if (!status.empty()) {
+    DRUMLIN_ASSIGN(out.enabled, parse_enabled(status));
+  }
   return out;
 }
 

@@ -46,6 +46,7 @@ struct KeyRequest {
   std::string user;        // empty: the caller
   std::string access_key;  // empty: a random one
   KeyFields fields;
+  bool enabled = true;
 };
 Result<KeyRequest> parse_key_request(std::string_view body);
 

@@ -14,6 +14,7 @@ constexpr unsigned kShowsKeys = kEncryptedResponse | kOwnKeys;
 
 constexpr AdminRoute kAdminRoutes[] = {
     {"GET", "info", "admin:ViewStatus", show_cluster, "", kWithoutUsers},
+    {"GET", "datausageinfo", "admin:ViewUsage", show_usage, "capacity", kWithoutUsers},
     {"POST", "service", "admin:ManageCluster", control_service, "action dry-run type",
      kWithoutUsers},
 
@@ -59,6 +60,8 @@ constexpr AdminRoute kAdminRoutes[] = {
     {"GET", "info-canned-policy", kViewUsers, show_policy, "name v"},
     {"POST", "idp/builtin/policy/attach", kManageUsers, attach_policies, "", kBothEncrypted},
     {"POST", "idp/builtin/policy/detach", kManageUsers, detach_policies, "", kBothEncrypted},
+    {"GET", "idp/builtin/policy-entities", kViewUsers, list_attachments,
+     "user... group... policy...", kEncryptedResponse},
     {"PUT", "set-user-or-group-policy", kManageUsers, set_policies,
      "policyName userOrGroup isGroup"},
 
@@ -75,8 +78,7 @@ struct Alternative {
 
 // The first matching row applies.
 constexpr Alternative kAlternatives[] = {
-    {"datausageinfo accountinfo", "use `drumlin admin usage`"},
-    {"idp/builtin/policy-entities", "use `drumlin admin policy list`"},
+    {"accountinfo", "use `drumlin admin usage`"},
     {"revoke-tokens", "use `drumlin admin keys disable KEY`, which ends the key's sessions"},
     {"import-iam import-bucket-metadata", "use `drumlin admin apply FILE`, or `drumlin import`"},
     {"export-iam export-bucket-metadata", "use `drumlin backup`"},

@@ -36,6 +36,7 @@ std::string alternative_to(std::string_view command);
 
 // info.cpp
 Result<std::string> show_cluster(AdminCall& call);
+Result<std::string> show_usage(AdminCall& call);
 
 // service.cpp
 Result<std::string> control_service(AdminCall& call);
@@ -80,6 +81,9 @@ Result<std::string> show_policy(AdminCall& call);
 Result<std::string> attach_policies(AdminCall& call);
 Result<std::string> detach_policies(AdminCall& call);
 Result<std::string> set_policies(AdminCall& call);
+
+// attachments.cpp
+Result<std::string> list_attachments(AdminCall& call);
 
 // groups.cpp
 Result<std::string> update_members(AdminCall& call);
