@@ -28,6 +28,7 @@ struct Settings {
   uint64_t max_put_bytes = 5ull << 30;
   uint64_t least_part_bytes = 5u << 20;           // but for the last of an upload
   bool presigned_v2 = true;                       // see auth::Verifier
+  bool header_v2 = false;                         // the same
   bool tls = false;                               // clients come by https
   std::vector<std::string> domains = {};          // a Host BUCKET.DOMAIN names a bucket
   std::vector<std::string> website_domains = {};  // the same, of its website

@@ -159,6 +159,9 @@ SETTING("auth.any_region", bool, any_region, false,
     "Accept signatures and new buckets that name another region than `node.region`.")
 SETTING("auth.presigned_v2", bool, presigned_v2, s3::Settings().presigned_v2,
     "Accept URLs and forms that are signed with [Signature Version 2](S3.md#version-2).")
+SETTING("auth.header_v2", bool, header_v2, s3::Settings().header_v2,
+    "Accept [Signature Version 2](S3.md#version-2) in the `Authorization` header of S3 requests, "
+    "for old clients. It signs neither the body nor the host.")
 
 SETTING("oidc.providers", std::vector<std::string>, oidc_providers, {},
     "[Identity providers](SSO.md), each as `\"NAME ISSUER OPTION=VALUE ...\"`. The same on all "
@@ -482,6 +485,21 @@ SETTING("notifications.retry_ms", Duration, webhook_retry, remote::Settings().fi
     "Delay after a webhook or remote first fails, 10 to 3600000. It doubles, up to 64 times this "
     "value.")
 
+SETTING("remotes.proxy", std::string, remotes_proxy, {},
+    "[Proxy](REMOTES.md#reaching-an-s3-server) for tiers and destinations, as "
+    "`http://[USER:PASSWORD@]HOST:PORT`, or `\"none\"`. Empty: that of `HTTPS_PROXY` or `HTTP_PROXY`.",
+    {}, kSecret)
+SETTING("remotes.no_proxy", std::vector<std::string>, remotes_no_proxy, {},
+    "Domains, addresses and CIDR ranges of S3 servers that nodes reach without the proxy.")
+SETTING("remotes.web_identity_token_file", std::string, web_identity_token_file, {},
+    "File with the token by which this node assumes the [role](REMOTES.md#keys) of a remote. "
+    "Empty: that of `AWS_WEB_IDENTITY_TOKEN_FILE`.")
+SETTING("remotes.sts_url", std::string, sts_url, {},
+    "The service that gives keys for that token. Empty: that of `AWS_ENDPOINT_URL_STS`, or else "
+    "Amazon's, in the region of `AWS_REGION`.")
+
+SETTING("tiers.check_days", uint32_t, tier_check_days, remote::Settings().check_days,
+    "Days between two [checks](TIERS.md#checks) that a tier has all its objects, 1 to 365.")
 SETTING("tiers.delete_delay_ms", Duration, tier_delete_delay, remote::Settings().delete_delay,
     "Time for which a [tier](TIERS.md#deleting) keeps an object after its version was deleted. At "
     "least 1000.")
