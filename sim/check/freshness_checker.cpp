@@ -43,7 +43,10 @@ void FreshnessChecker::applied(const ReplicaEvent& event) {
   const auto rows = cluster_.newest_rows(event.group, keys.all());
   if (rows == nullptr) return;
   const auto meta = shard::read_value<shard::UsersMeta>(*rows, keys.users_meta(), "users").value();
-  if (meta) users_.note(world_.now(), meta->version);
+  if (!meta) return;
+  // A fail-back discards this site's last changes, and brings the older table of the other site.
+  if (meta->version < users_.newest() && cluster_.site() != 0) users_ = {};
+  users_.note(world_.now(), meta->version);
 }
 
 void FreshnessChecker::confirmed(const ReplicaEvent& event) {

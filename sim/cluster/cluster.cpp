@@ -236,6 +236,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   }
   observe::Log(runtime.clock(), slot.config.id, observe::Level::kInfo, log_)
       .error("node", "exits", {{"why", ended.to_string()}});
+  slot.join_failed = node.parts().config.joins;
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
   const bool refused = ended.is(Code::kRefused) || ended.is(Code::kFailedPrecondition);
   if (slot.unwanted && (refused || ended.ok())) return;

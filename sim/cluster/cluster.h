@@ -278,10 +278,11 @@ class Cluster {
     bool found_corruption = false;  // that has ended its last run
     std::set<std::string> lost_files;
     bool held_down = false;
-    bool may_start = true;  // it does not wait for its join, and has not left for good
-    uint32_t refusals = 0;  // starts that have failed since its removal
-    bool founds = false;    // it must create a new cluster at its next start
-    bool unwanted = false;  // the others may refuse its disk
+    bool may_start = true;     // it does not wait for its join, and has not left for good
+    uint32_t refusals = 0;     // starts that have failed since its removal
+    bool join_failed = false;  // at its last start
+    bool founds = false;       // it must create a new cluster at its next start
+    bool unwanted = false;     // the others may refuse its disk
   };
   void main(Slot& slot, Runtime& runtime);
   void exited(Slot& slot, Exit how);

@@ -116,6 +116,13 @@ void Cluster::choose_member_to_join(Slot& slot) {
     if (takes_part(node) && !was_removed(node)) chosen = node;
   }
   slot.config.join = config(chosen).self().peer.to_string();
+  // While the secret changes, the manual gives a joining node the values of that member.
+  const node::Config& member = config(chosen);
+  if (std::exchange(slot.join_failed, false) && !slot.config.cluster_secret.empty() &&
+      !member.cluster_secret.empty() && member.cluster_secret != slot.config.cluster_secret) {
+    slot.config.cluster_secret = member.cluster_secret;
+    slot.config.new_cluster_secret = member.new_cluster_secret;
+  }
 }
 
 // Whether the node has ended because its join has failed, or because it was removed.

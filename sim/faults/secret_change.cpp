@@ -33,6 +33,12 @@ void SecretChange::await_all_nodes() {
 void SecretChange::reconfigure(uint32_t turn) {
   if (ended_) return;
   if (turn == 2 * cluster_.nodes()) {
+    // A node that has joined meanwhile may still need the second step.
+    for (uint32_t again = cluster_.nodes(); again < turn; ++again) {
+      const uint32_t node = node_of(again);
+      if (!cluster_.was_removed(node) && !cluster_.config(node).new_cluster_secret.empty())
+        return reconfigure(again);
+    }
     end();
     return world_.chaos().reached("sim.secret_changed");
   }
@@ -41,7 +47,7 @@ void SecretChange::reconfigure(uint32_t turn) {
   node::Config& config = cluster_.edit_config(node);
   if (turn < cluster_.nodes()) {
     config.new_cluster_secret = "the next secret between us";
-  } else {
+  } else if (!config.new_cluster_secret.empty()) {
     config.cluster_secret = std::exchange(config.new_cluster_secret, {});
   }
   await_restart(turn, cluster_.machine(node).boots());

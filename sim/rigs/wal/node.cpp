@@ -8,6 +8,12 @@ namespace {
 
 constexpr uint32_t kVoters = 9;  // with the header more than a sector
 
+bool has_file(const SimDisk& disk, const std::string& directory, std::string_view name) {
+  const auto files = disk.list(directory);
+  return files.ok() &&
+         std::ranges::any_of(*files, [&](const DirEntry& each) { return each.name == name; });
+}
+
 World::Options small_world() {
   World::Options options;
   options.trace.ring = 1;
@@ -126,7 +132,10 @@ void LogNode::refused(const Status& why) {
       "the disk is not damaged, and the node does not start: ", why.to_string());
   if (std::exchange(blind, false)) return;
   const LogModel& log = disk_.log;
-  const bool begins_nowhere = log.begins != Lsn(1) && log.damage.hits_batch_header(log.entries);
+  // The log removes files in the background, so the model may not know yet that the first is gone.
+  const bool has_first_file =
+      log.begins == Lsn(1) && has_file(machine_.disk(), wal.directory, "wal-0000000000000001.log");
+  const bool begins_nowhere = !has_first_file && log.damage.hits_batch_header(log.entries);
   findings_.require(
       others_lost || begins_nowhere || log.damage.hits_some_header() || log.file_lost,
       "no more than records is damaged, and the node does not start: ", why.to_string());
