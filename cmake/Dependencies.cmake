@@ -24,8 +24,8 @@ if(RocksDB_FOUND AND RocksDB_VERSION VERSION_LESS 7.8)
 endif()
 drumlin_find_package("Cap'n Proto" CapnProto CONFIG)
 drumlin_find_package("CLI11" CLI11)
-set(libraries xxhash argon2 jemalloc isal cjose jansson lz4 zstd)  # cjose needs jansson
-set(headers xxhash.h argon2.h jemalloc/jemalloc.h isa-l/erasure_code.h cjose/jws.h jansson.h lz4.h zstd.h)
+set(libraries xxhash argon2 jemalloc isal cjose jansson lz4 zstd bz2)  # cjose needs jansson
+set(headers xxhash.h argon2.h jemalloc/jemalloc.h isa-l/erasure_code.h cjose/jws.h jansson.h lz4.h zstd.h bzlib.h)
 foreach(name header IN ZIP_LISTS libraries headers)
   string(TOUPPER DRUMLIN_${name} variable)
   find_library(${variable} ${name})

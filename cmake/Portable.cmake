@@ -23,7 +23,7 @@ function(drumlin_archives out files)
   set(${out} "${archives}" PARENT_SCOPE)
 endfunction()
 
-foreach(library IN ITEMS DRUMLIN_XXHASH DRUMLIN_ARGON2 DRUMLIN_CJOSE DRUMLIN_JANSSON DRUMLIN_JEMALLOC)
+foreach(library IN ITEMS DRUMLIN_XXHASH DRUMLIN_ARGON2 DRUMLIN_CJOSE DRUMLIN_JANSSON DRUMLIN_JEMALLOC DRUMLIN_BZ2)
   drumlin_archives(${library} "${${library}}")
 endforeach()
 get_directory_property(packages IMPORTED_TARGETS)

@@ -1,1 +1,1 @@
-drumlin_room(NAME tar DEPS base LIBS fmt::fmt ZLIB::ZLIB)
+drumlin_room(NAME tar DEPS base LIBS fmt::fmt ZLIB::ZLIB lz4 zstd ${DRUMLIN_BZ2})

@@ -18,6 +18,11 @@ using RunJob = std::function<void(size_t bytes, const std::function<void()>& job
 // RFC 1952, with any number of members.
 std::unique_ptr<ByteSource> gzip_source(SourceReader& input, const RunJob& run);
 
+// These three also take any number of frames. zstd: kUnsupported if its window is above 8 MiB.
+std::unique_ptr<ByteSource> zstd_source(SourceReader& input, const RunJob& run);
+std::unique_ptr<ByteSource> lz4_source(SourceReader& input, const RunJob& run);
+std::unique_ptr<ByteSource> bzip2_source(SourceReader& input, const RunJob& run);
+
 // Snappy's framing format, and its extension S2. kUnsupported: a block has more than 1 MiB.
 std::unique_ptr<ByteSource> s2_source(SourceReader& input, const RunJob& run);
 

@@ -17,9 +17,11 @@ struct Compression {
 };
 constexpr Compression kCompressions[] = {{"\x1f\x8b", "gzip", gzip_source},
                                          {"\xff\x06\0\0"sv, "S2", s2_source},
-                                         {"\x28\xb5\x2f\xfd", "zstd"},
-                                         {"\x04\x22\x4d\x18", "LZ4"},
-                                         {"BZh", "bzip2"},
+                                         {"\x28\xb5\x2f\xfd", "zstd", zstd_source},
+                                         // pzstd begins with a skippable frame.
+                                         {"\x50\x2a\x4d\x18", "zstd", zstd_source},
+                                         {"\x04\x22\x4d\x18", "LZ4", lz4_source},
+                                         {"BZh", "bzip2", bzip2_source},
                                          {"\xfd\x37zXZ", "xz"},
                                          {"PK\x03\x04", "ZIP"}};
 
@@ -53,7 +55,8 @@ class TarReader::Plain final : public ByteSource {
       if (!start.starts_with(each.magic)) continue;
       if (each.open == nullptr) {
         return {Code::kUnsupported, fmt::format("it is compressed with {}: send a tar that is "
-                                                "plain, or compressed with gzip, S2 or Snappy",
+                                                "plain, or compressed with gzip, zstd, LZ4, "
+                                                "bzip2, S2 or Snappy",
                                                 each.name)};
       }
       decompressed_ = each.open(packed_, run_);

@@ -1,5 +1,5 @@
-// TarReader: the members of a tar that is plain, or compressed with gzip, S2 or Snappy. It holds a
-// few MiB, whatever the input is.
+// TarReader: the members of a tar that is plain, or compressed with gzip, zstd, LZ4, bzip2, S2 or
+// Snappy. It holds at most 12 MiB, whatever the input is.
 //
 // The tar may end after any member without its end mark, as those of minio-go do.
 //

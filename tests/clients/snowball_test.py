@@ -11,6 +11,7 @@ import json
 import lzma
 import os
 import pathlib
+import subprocess
 import tarfile
 import tempfile
 import typing
@@ -209,6 +210,16 @@ class OddArchives(WithArchives):
         self.upload(tar_of(*(("k", b"%d" % number) for number in range(50)), ("l", b"small"), ("l", bytes(100_000))))
         self.assertEqual(self.stored(), {"k": b"49", "l": bytes(100_000)})
 
+    def test_compressions_of_minio_and_symbolic_links(self) -> None:
+        tar = tar_of(("a", b"1"), special("link", tarfile.SYMTYPE, linkname="a"), special("pipe", tarfile.FIFOTYPE),
+                     ("b", bytes(700_000)))
+        for program in ("zstd", "pzstd", "lz4", "bzip2"):
+            with self.subTest(program):
+                self.name = self.new_bucket(self.s3)
+                packed = subprocess.run([program, "-c"], input=tar, capture_output=True, check=True).stdout
+                self.assertEqual(self.upload(packed), (2, 2))
+                self.assertEqual(self.stored(), {"a": b"1", "b": bytes(700_000)})
+
     def test_an_entry_that_is_refused_stores_nothing_unless_it_is_skipped(self) -> None:
         def with_record(name: str, value: str) -> tarfile.TarInfo:
             return special("k", pax_headers={"minio." + name: value})
@@ -217,9 +228,7 @@ class OddArchives(WithArchives):
             ("InvalidArgument", 400, ("../up", b"")), ("InvalidArgument", 400, ("a/../b", b"")),
             ("InvalidArgument", 400, ("\udcff", b"")), ("InvalidArgument", 400, ("/", b"x")),
             ("KeyTooLongError", 400, ("n" * 1025, b"")),
-            ("NotImplemented", 501, special("link", tarfile.SYMTYPE, linkname="good")),
             ("NotImplemented", 501, special("link", tarfile.LNKTYPE, linkname="good")),
-            ("NotImplemented", 501, special("pipe", tarfile.FIFOTYPE)),
             ("NotImplemented", 501, with_record("versionId", "1")),
             ("NotImplemented", 501, with_record("metadata.x-amz-acl", "public-read")),
             ("NotImplemented", 501, with_record("metadata.x-amz-meta-snowball-auto-extract", "true")),
@@ -241,7 +250,7 @@ class OddArchives(WithArchives):
                 ("InvalidRequest", 400, "follows the end", tar + tar),
                 ("InvalidRequest", 400, "not a tar", b"a text"),
                 ("NotImplemented", 501, "sparse", tar_of(("a", b"1"), special("b", tarfile.GNUTYPE_SPARSE))),
-                ("NotImplemented", 501, "bzip2", bz2.compress(tar[:2000])),
+                ("InvalidRequest", 400, "truncated", bz2.compress(tar)[:-1]),
                 ("NotImplemented", 501, "xz", lzma.compress(tar[:2000]))):
             with self.subTest(words):
                 self.stores_nothing(code, status, words, body, metadata=SKIP_REFUSED)

@@ -68,9 +68,9 @@ TEST(TarReader, compression_that_is_cut_or_changed_is_noticed) {
 }
 
 TEST(TarReader, other_compressions_are_named_unless_they_are_a_name) {
-  const Status refused = unpack("BZh91AY&SY").status;
+  const Status refused = unpack("PK\x03\x04 and more").status;
   EXPECT_TRUE(refused.is(Code::kUnsupported));
-  EXPECT_NE(refused.message().find("bzip2"), std::string::npos);
+  EXPECT_NE(refused.message().find("ZIP"), std::string::npos);
   const Files files = {{"BZh", "content"}};
   EXPECT_EQ(unpack(tar_of(files).substr(2 * kTarBlock)).files, files);
 }
