@@ -127,6 +127,15 @@ class EncryptionOnOneNode(WithUsers):
         self.assertTrue(b"open" + mark in stored)  # so it would be found
         self.assertFalse(b"secret" + mark in stored)
 
+    def test_a_copy_onto_itself_with_only_the_sources_key_decrypts(self) -> None:
+        itself = {**self.at, "Key": "k", "CopySource": f"{self.name}/k"}
+        for size in SIZES:
+            self.s3.put_object(**self.at, Key="k", Body=self.body(size), **customer("k"))
+            self.denied(self.s3.copy_object, Key="k", CopySource=itself["CopySource"], **customer("x", "CopySource"))
+            self.s3.copy_object(**itself, **customer("k", "CopySource"))
+            self.check("k", self.body(size), {}, {"SSECustomerAlgorithm": None})
+            self.assert_error("InvalidRequest", 400, self.s3.copy_object, **itself, **customer("k", "CopySource"))
+
     def test_only_the_clients_key_opens(self) -> None:
         self.s3.put_object(**self.at, Key="k", Body=b"secret", **customer("k"))
         self.s3.put_object(**self.at, Key="plain", Body=b"plain")

@@ -236,6 +236,7 @@ Outcome<shard::ObjectAttributes> attributes_for(const Request& request, bool ont
   if (directive != "REPLACE") {
     const bool changes = headers.has("x-amz-server-side-encryption") ||
                          headers.has(std::string(kCustomerPrefix) + "algorithm") ||
+                         headers.has(std::string(kSourcePrefix) + "algorithm") ||
                          headers.has(shard::kStorageClassHeader) || headers.has(kRedirectHeader) ||
                          headers.has(kTtlHeader);
     if (onto_itself && !changes) {
