@@ -14,6 +14,7 @@
 #include "s3/protocol/tags.h"
 #include "s3/protocol/version_id.h"
 #include "s3/routes.h"
+#include "s3/vendor/minio_request.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -164,8 +165,12 @@ std::optional<http::RequestHead> without_meaningless_headers(Operation operation
 }
 
 Check refuse_unbuilt_headers(Operation operation, const http::Headers& headers) {
+  const bool translated = is_minio_replication(headers);
   for (const http::Header& header : headers) {
-    DRUMLIN_S3_TRY(refuse_header(operation, header));
+    const bool of_translation =
+        translated && (header.name == kSourceDateHeader || header.name == kSourceIdHeader ||
+                       http::iequals(header.name, kMinioCheckHeader));
+    if (!of_translation) DRUMLIN_S3_TRY(refuse_header(operation, header));
   }
   return good();
 }

@@ -15,7 +15,9 @@
 #include "s3/access/actions.h"
 #include "s3/body/checksum.h"
 #include "s3/body/posted_form.h"
+#include "s3/protocol/hoisted_headers.h"
 #include "s3/protocol/version_id.h"
+#include "s3/vendor/minio_request.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -127,43 +129,6 @@ std::string upper_hex(uint64_t value) {
   return out;
 }
 
-// JavaScript's presigner, which knows no body, adds the checksum of an empty one. It says nothing
-// of what is then sent, and S3 passes over it.
-bool is_checksum_of_nothing(std::string_view name, std::string_view value) {
-  if (http::iequals(name, "x-amz-sdk-checksum-algorithm")) return true;
-  constexpr std::string_view kPrefix = "x-amz-checksum-";
-  const auto kind = checksum_kind(name.substr(std::min(kPrefix.size(), name.size())));
-  return kind.has_value() && http::iequals(name, checksum_header(*kind)) &&
-         value == compute_checksum(*kind, "");
-}
-
-// What presigning SDKs move from headers into the query means what it means as a header, so it must
-// not be ignored: x-amz-meta-*, x-amz-acl, x-amz-checksum-mode, ...; with Version 2 Content-Type
-// and Content-MD5 too, unless they came as headers. Nothing if there is no such thing.
-std::optional<http::RequestHead> with_hoisted_headers(const http::RequestHead& head,
-                                                      const Target& target) {
-  static constexpr std::array<std::string_view, 7> kOfTheSignature = {
-      "X-Amz-Algorithm",     "X-Amz-Credential", "X-Amz-Date",          "X-Amz-Expires",
-      "X-Amz-SignedHeaders", "X-Amz-Signature",  "X-Amz-Content-Sha256"};
-  const bool version_2 = target.query.has("AWSAccessKeyId");
-  const auto is_header = [&](std::string_view name, std::string_view value) {
-    if (!http::iequals(name.substr(0, 6), "x-amz-")) {
-      return version_2 && !head.headers.has(name) &&
-             (http::iequals(name, "content-type") || http::iequals(name, "content-md5"));
-    }
-    return head.headers.find(name) != value && !is_checksum_of_nothing(name, value) &&
-           std::none_of(kOfTheSignature.begin(), kOfTheSignature.end(),
-                        [&](std::string_view each) { return http::iequals(name, each); });
-  };
-  std::optional<http::RequestHead> out;
-  for (const auto& [name, value] : target.query.items()) {
-    if (!is_header(name, value)) continue;
-    if (!out.has_value()) out = head;
-    out->headers.append(name, value);
-  }
-  return out;
-}
-
 // To which a form is posted; empty if this is no such request, or one that is signed like others.
 std::string bucket_of_form(const http::RequestHead& head) {
   if (head.method != "POST" || head.headers.has("Authorization")) return {};
@@ -215,7 +180,8 @@ S3Handler::S3Handler(Runtime& runtime, observe::Observer observer, store::Store&
       sts_(runtime, settings_, callers_, authenticator_, store, shared_->callers->providers),
       cors_(store, settings_.cors_origins),
       website_(store),
-      verifier_{settings_.any_region ? "" : settings_.region, nullptr, settings_.presigned_v2},
+      verifier_{settings_.any_region ? "" : settings_.region, nullptr, settings_.presigned_v2,
+                settings_.header_v2 ? auth::HeaderV2::kAccepted : auth::HeaderV2::kTurnedOff},
       ids_(runtime.random().stream("s3.request_ids")),
       metrics_(observer.metrics, {"drumlin_s3_requests_total", "drumlin_s3_request_seconds", "S3"},
                operation_names()),
@@ -278,8 +244,8 @@ Outcome<auth::Verified> S3Handler::authenticate(const PathStyle& asked, auth::Pr
   views.reserve(head.headers.size());
   for (const http::Header& header : head.headers)
     views.push_back({header.name, header.value});
-  const auth::RequestView request{head.method, asked.sent_target(), views,
-                                  http::parse_date(head.headers.get("Date")),
+  const std::string_view date = head.headers.find("x-amz-date").value_or(head.headers.get("Date"));
+  const auth::RequestView request{head.method, asked.sent_target(), views, http::parse_date(date),
                                   asked.bucket_in_host()};
   const bool by_header = head.headers.has("Authorization");
   const Parameters query = parse_query(cut(head.target, '?').second).value_or(Parameters());
@@ -403,9 +369,12 @@ Outcome<Response> S3Handler::serve_as(auth::Principal who, const auth::Verified&
                                       const http::RequestHead& sent, BodySource& body, Trace& trace,
                                       Permits& turn) {
   DRUMLIN_S3_TRY(admit(who, trace, turn));
-  DRUMLIN_S3_ASSIGN(const Target target, parse_target(sent.target));
-  const std::optional<http::RequestHead> folded = with_hoisted_headers(sent, target);
-  const http::RequestHead& whole = folded.has_value() ? *folded : sent;
+  DRUMLIN_S3_ASSIGN(const Target named, parse_target(sent.target));
+  const std::optional<http::RequestHead> folded = with_hoisted_headers(sent, named);
+  const http::RequestHead& given = folded.has_value() ? *folded : sent;
+  DRUMLIN_S3_ASSIGN(const auto translated, translate_minio_request(given, named, verified, now()));
+  const Target& target = translated ? translated->target : named;
+  const http::RequestHead& whole = translated ? translated->head : given;
   DRUMLIN_S3_ASSIGN(const Operation routed, route(whole.method, target));
   trace.operation = with_source(routed, whole.headers);
   const auto reduced = without_meaningless_headers(trace.operation, whole);

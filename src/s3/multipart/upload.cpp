@@ -15,6 +15,7 @@
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/tags.h"
+#include "s3/vendor/minio_request.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -129,7 +130,8 @@ Outcome<Response> create_upload(Context& context, const Request& request) {
   XmlDocument document("InitiateMultipartUploadResult", kNamespace);
   document.root().text("Bucket", target.bucket);
   document.root().text("Key", target.key);
-  document.root().text("UploadId", upload_id(begun->upload));
+  document.root().text("UploadId",
+                       upload_id(begun->upload) + upload_id_suffix(request.head.headers));
   Response response = xml_answer(document);
   add_new_encryption(begun->seal, response.headers);
   add_abort(begun->abort, response.headers);

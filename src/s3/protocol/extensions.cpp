@@ -37,6 +37,10 @@ bool deletes_bucket(Operation operation) {
   return operation == Operation::kDeleteBucket;
 }
 
+bool is_no_form(Operation operation) {
+  return operation != Operation::kPostObject;
+}
+
 constexpr std::string_view kUseNoncurrent =
     "Use Expiration with NoncurrentVersionExpiration and ExpiredObjectDeleteMarker";
 constexpr std::string_view kVersionAll = "Keep these keys in a bucket without versioning";
@@ -70,9 +74,17 @@ constexpr std::array kExtensions = {
               "List and delete them, as mc rm --recursive --versions does"},
     Extension{kRequestHeader, "x-minio-source-proxy-request", kHarmless,
               "not passing a request on to another site", "No request is passed on"},
+    Extension{kRequestHeader, "x-minio-source-replication-request", kObeyed,
+              "replication from a MinIO server, with the other x-minio-source-* headers",
+              "See [replication from MinIO](MOVING.md#replication-from-minio)", is_no_form},
     Extension{kRequestHeader, "x-minio-source-*", kRefused,
-              "replication, which keeps the date, ETag and version id of the source",
+              "keeping the date or ETag of a source outside of replication",
               "Copy with mc mirror or drumlin import"},
+    Extension{kRequestHeader, "x-minio-check-replication-ready", kHarmless,
+              "whether a delete marker can be replicated yet", "It always can"},
+    Extension{kRequestHeader, "x-minio-replication-*", kRefused,
+              "replicating an object with SSE-C as it is encrypted",
+              "Copy it with mc mirror and its key"},
     Extension{kRequestHeader, "x-minio-fanout-list", kRefused,
               "storing a form's file under several keys", "Upload it once, and use CopyObject"},
     Extension{kRequestHeader, "x-minio-*", kRefused, "another function of a MinIO server",
