@@ -275,6 +275,7 @@ class Saver {
       if (late) request.cut = cut_.applied;
       DRUMLIN_ASSIGN(Logged page, node_.ask(request));
       if (page.changes.empty()) {
+        if (!late) partition.cursor = page.through;  // behind notices, which are not saved
         if (late || std::ranges::count(cut_.open, shard_of(from)) == 0) return {};
         late = partition.cursor;
         continue;

@@ -49,6 +49,24 @@ void add_description(const shard::Event& event, json::object& object) {
   object["userMetadata"] = std::move(metadata);
 }
 
+// Amazon's additions to the records of some events. Each kind has raised the record's version.
+void add_notice(const shard::Event& event, json::object& record) {
+  const shard::NoticeDetails& notice = event.notice;
+  if (event.what == What::kRestored) {
+    const json::object data{{"lifecycleRestorationExpiryTime", rfc3339(notice.restored_until)},
+                            {"lifecycleRestoreStorageClass", notice.remote}};
+    record["glacierEventData"].emplace_object()["restoreEventData"] = data;
+  } else if (event.what == What::kTransitioned) {
+    record["eventVersion"] = "2.3";
+    const json::object data{{"destinationStorageClass", notice.remote}};
+    record["lifecycleEventData"].emplace_object()["transitionEventData"] = data;
+  } else if (event.what == What::kCopied || event.what == What::kCopyFailed) {
+    record["eventVersion"] = "2.2";
+    record["replicationEventData"].emplace_object()["destinationBucket"] =
+        "arn:aws:s3:::" + notice.remote;
+  }
+}
+
 }  // namespace
 
 std::string metadata_header(std::string_view name) {
@@ -68,9 +86,20 @@ std::string_view event_name(const shard::Event& event) {
     case What::kDescribed:  // S3 does that by copying an object onto itself
       return "s3:ObjectCreated:Copy";
     case What::kTagged:
-      return "s3:ObjectTagging:Put";
+      return event.untagged ? "s3:ObjectTagging:Delete" : "s3:ObjectTagging:Put";
     case What::kAclSet:
       return "s3:ObjectAcl:Put";
+    case What::kTransitioned:
+      return "s3:LifecycleTransition";
+    case What::kRestoreBegun:
+      return "s3:ObjectRestore:Post";
+    case What::kRestored:
+      return "s3:ObjectRestore:Completed";
+    case What::kRestoreEnded:
+      return "s3:ObjectRestore:Delete";
+    case What::kCopyFailed:
+      return "s3:Replication:OperationFailedReplication";
+    case What::kCopied:
     case What::kLockSet:
       return {};
     case What::kDeleted:
@@ -81,6 +110,11 @@ std::string_view event_name(const shard::Event& event) {
     return marker ? "s3:LifecycleExpiration:DeleteMarkerCreated" : "s3:LifecycleExpiration:Delete";
   }
   return marker ? "s3:ObjectRemoved:DeleteMarkerCreated" : "s3:ObjectRemoved:Delete";
+}
+
+std::string_view minio_event_name(const shard::Event& event) {
+  if (event.what == What::kTransitioned) return "s3:ObjectTransition:Complete";
+  return event.what == What::kCopied ? "s3:Replication:OperationCompletedReplication" : "";
 }
 
 bool is_wanted(const std::vector<std::string>& wanted, std::string_view name) {
@@ -111,18 +145,21 @@ json::object record(const Source& source, const feed::Change& change, KeyForm fo
   const std::string user = observe::json_safe(event.by.user);
   // Parsers of these records insist on an address.
   const std::string address = event.by.address.empty() ? "0.0.0.0" : event.by.address;
-  return {{"eventVersion", "2.1"},
-          {"eventSource", "aws:s3"},
-          {"awsRegion", source.region},
-          {"eventTime", rfc3339(event.time)},
-          {"eventName", event_name(event)},
-          {"userIdentity", json::object{{"principalId", user}}},
-          {"requestParameters", json::object{{"principalId", user}, {"sourceIPAddress", address}}},
-          {"responseElements", json::object{{"x-amz-request-id", id}, {"x-amz-id-2", id}}},
-          {"s3", json::object{{"s3SchemaVersion", "1.0"},
-                              {"configurationId", "Config"},
-                              {"bucket", bucket},
-                              {"object", std::move(object)}}}};
+  json::object out{
+      {"eventVersion", "2.1"},
+      {"eventSource", "aws:s3"},
+      {"awsRegion", source.region},
+      {"eventTime", rfc3339(event.time)},
+      {"eventName", event_name(event)},
+      {"userIdentity", json::object{{"principalId", user}}},
+      {"requestParameters", json::object{{"principalId", user}, {"sourceIPAddress", address}}},
+      {"responseElements", json::object{{"x-amz-request-id", id}, {"x-amz-id-2", id}}},
+      {"s3", json::object{{"s3SchemaVersion", "1.0"},
+                          {"configurationId", "Config"},
+                          {"bucket", bucket},
+                          {"object", std::move(object)}}}};
+  add_notice(event, out);
+  return out;
 }
 
 }  // namespace drumlin::notify

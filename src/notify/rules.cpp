@@ -4,24 +4,35 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <set>
+#include "base/search.h"
 #include "base/text/uri.h"
 #include "notify/record.h"
 
 namespace drumlin::notify {
 namespace {
 
-constexpr std::string_view kEventsThatHappen[] = {
-    "s3:ObjectCreated:Put",          "s3:ObjectCreated:Post",
-    "s3:ObjectCreated:Copy",         "s3:ObjectCreated:CompleteMultipartUpload",
-    "s3:ObjectRemoved:Delete",       "s3:ObjectRemoved:DeleteMarkerCreated",
-    "s3:LifecycleExpiration:Delete", "s3:LifecycleExpiration:DeleteMarkerCreated",
-    "s3:ObjectTagging:Put",          "s3:ObjectAcl:Put"};
-// Prefixes of event names. `mc event add` asks for s3:ObjectAccessed:* by default.
-constexpr std::string_view kOtherEvents[] = {
-    "s3:ObjectAccessed:",    "s3:ObjectRestore:",
-    "s3:Replication:",       "s3:ReducedRedundancyLostObject",
-    "s3:IntelligentTiering", "s3:LifecycleTransition",
-    "s3:ObjectTransition:",  "s3:ObjectTagging:Delete"};
+constexpr std::string_view kEventsThatHappen[] = {"s3:ObjectCreated:Put",
+                                                  "s3:ObjectCreated:Post",
+                                                  "s3:ObjectCreated:Copy",
+                                                  "s3:ObjectCreated:CompleteMultipartUpload",
+                                                  "s3:ObjectRemoved:Delete",
+                                                  "s3:ObjectRemoved:DeleteMarkerCreated",
+                                                  "s3:LifecycleExpiration:Delete",
+                                                  "s3:LifecycleExpiration:DeleteMarkerCreated",
+                                                  "s3:ObjectTagging:Put",
+                                                  "s3:ObjectTagging:Delete",
+                                                  "s3:ObjectAcl:Put",
+                                                  "s3:LifecycleTransition",
+                                                  "s3:ObjectTransition:Complete",
+                                                  "s3:ObjectRestore:Post",
+                                                  "s3:ObjectRestore:Completed",
+                                                  "s3:ObjectRestore:Delete",
+                                                  "s3:Replication:OperationFailedReplication",
+                                                  "s3:Replication:OperationCompletedReplication"};
+// Nothing is stored with less redundancy, and ReplicationTime and Intelligent-Tiering are refused.
+constexpr std::string_view kEventsWithoutCause[] = {
+    "s3:ReducedRedundancyLostObject", "s3:IntelligentTiering", "s3:Replication:OperationNotTracked",
+    "s3:Replication:OperationMissedThreshold", "s3:Replication:OperationReplicatedAfterThreshold"};
 
 }  // namespace
 
@@ -39,17 +50,30 @@ bool Rule::matches(const shard::Event& event) const {
   };
   const std::string& key = event.key;
   return (key.starts_with(prefix) || key.starts_with(decoded(prefix))) &&
-         (key.ends_with(suffix) || key.ends_with(decoded(suffix))) &&
-         is_wanted(events, event_name(event));
+         (key.ends_with(suffix) || key.ends_with(decoded(suffix))) && !name_of(event).empty();
 }
 
-bool is_event_name(std::string_view name) {
+std::string_view Rule::name_of(const shard::Event& event) const {
+  const std::string_view amazon = event_name(event);
+  if (!amazon.empty() && is_wanted(events, amazon)) return amazon;
+  const std::string_view minio = minio_event_name(event);
+  // A receiver that was written for Amazon takes each event of s3:Replication:* for a failure.
+  const bool is_asked_for =
+      is_minio() || !amazon.empty() ? is_wanted(events, minio) : contains(events, minio);
+  return is_asked_for ? minio : std::string_view();
+}
+
+EventSupport support_of(std::string_view name) {
   const std::vector<std::string> wanted{std::string(name)};
-  return name.starts_with("s3:") &&
-         (std::ranges::any_of(kEventsThatHappen,
-                              [&](std::string_view each) { return is_wanted(wanted, each); }) ||
-          std::ranges::any_of(kOtherEvents,
-                              [&](std::string_view each) { return name.starts_with(each); }));
+  const auto is_named = [&](std::string_view each) { return is_wanted(wanted, each); };
+  if (name.starts_with("s3:") && (std::ranges::any_of(kEventsThatHappen, is_named) ||
+                                  std::ranges::any_of(kEventsWithoutCause, is_named))) {
+    return EventSupport::kSupported;
+  }
+  // Reads leave no trace in the log, and a move to a tier is tried until it succeeds.
+  return name.starts_with("s3:ObjectAccessed:") || name == "s3:ObjectTransition:Failed"
+             ? EventSupport::kNeverSent
+             : EventSupport::kUnknown;
 }
 
 std::string encode_rules(const std::vector<Rule>& rules) {

@@ -24,10 +24,17 @@ struct Rule {
   // Receivers that were written for MinIO expect its form of the message.
   bool is_minio() const { return arn.starts_with("arn:minio:"); }
   bool matches(const shard::Event& event) const;
+  // The name under which the rule asks for the event, whatever its key. Empty: it does not.
+  std::string_view name_of(const shard::Event& event) const;
 };
 
-// Whether S3 or MinIO has an event of that name. Some never happen here, such as s3:Replication:*.
-bool is_event_name(std::string_view name);
+enum class EventSupport : unsigned char {
+  kUnknown,
+  kSupported,  // it is sent, or Amazon would not send it for such a bucket either
+  kNeverSent,  // MinIO would send it
+};
+// `name` may end with "*".
+EventSupport support_of(std::string_view name);
 
 // For shard::kNotificationItem. Empty if there are no rules.
 std::string encode_rules(const std::vector<Rule>& rules);

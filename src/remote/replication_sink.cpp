@@ -127,6 +127,7 @@ Status go_on_rechecking(Work& work, KeyCopier& copier, shard::Scan& scan) {
     if (page.code != Code::kOk) return {Code::kUnavailable, "the bucket has changed"};
     if (page.through.serial <= recheck.after.serial) break;
     recheck.all_keys = recheck.all_keys || page.missed > 0;
+    std::erase_if(page.items, [](const auto& item) { return item.event.is_notice(); });
     std::vector<feed::Change> changes;
     for (shard::ReadFeedReply::Item& item : page.items)
       changes.push_back({item.index, std::make_shared<const shard::Event>(std::move(item.event))});

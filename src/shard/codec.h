@@ -218,6 +218,9 @@ void fields(A& a, ListedKey& v) {
   a.added(6, v.source_date, kImports);
   a.added(7, v.created, kKeyPrimitives);
   a.added(8, v.value, kKeyPrimitives);
+  a.added(9, v.in_tier, kRemotes);
+  a.added(10, v.restored_until, kRemotes);
+  a.added(11, v.restoring, kRemotes);
   if ((what & ~(kPrefix | kClassed)) != 0 || classed == v.storage_class.empty()) a.fail();
 }
 

@@ -30,6 +30,7 @@ void fields(A& a, ListPartition& v) {
   a.required(130, "descending", v.descending, kKeyPrimitives);
   a.added(2, v.value_bytes);
   a.required(131, "locked", v.locked, kKeyPrimitives);
+  a.added(3, v.restores);
 }
 template <typename A>
 void fields(A& a, ListedState& v) {

@@ -77,6 +77,8 @@ struct ListPartition {
   // out, and the values may end early: see take_values(). Earlier releases send none.
   uint64_t value_bytes = 0;
   bool locked = false;  // the asker's transaction holds the range, so no writer is waited for
+
+  bool restores = false;  // items get the state of their restores. Earlier releases ignore it
 };
 // The keys that a list reads, whatever its limit. nullopt: none.
 std::optional<KeyRange> range_of(const ListPartition& list);

@@ -437,6 +437,10 @@ struct ListedKey {
   bool source_date = false;
   uint64_t created = 0;         // as in ObjectRecord
   std::string_view value = {};  // in a list with values; not in the answers of shards
+  // Of a version in a tier, in a list with ListPartition::restores.
+  WallTime restored_until{};
+  bool restoring = false;  // some of its bytes are still to be fetched
+  bool in_tier = false;    // `storage_class` names its tier, and is not just a client's wish
 
   bool has_value() const { return value.size() == size; }
 };

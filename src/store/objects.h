@@ -303,6 +303,8 @@ struct ListObjects {
   // If not 0, all items have their values, and the page ends after the one that exceeds this total.
   uint64_t value_bytes = 0;
   bool consistent = false;  // the page shows all partitions at one moment
+
+  bool restores = false;  // of a bucket: as in shard::ListPartition
 };
 
 // The indexes of a bucket. An index is `ready` if it is ready in all partitions. Configure creates

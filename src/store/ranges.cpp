@@ -69,6 +69,7 @@ shard::ListPartition query_of(const ListObjects& list) {
   out.before = list.before;
   out.descending = list.descending;
   out.locked = list.locked;
+  out.restores = list.restores;
   return out;
 }
 

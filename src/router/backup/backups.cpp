@@ -257,17 +257,32 @@ Result<shard::ReadConsumersReply> read_late_events(const BackupCall& c,
   }
 }
 
+// A page without changes would end the backup. So this skips those that have only notices, and
+// moves `after` behind them.
+Result<shard::ReadConsumersReply> read_changes(const BackupCall& c, const backup::ReadLog& request,
+                                               shard::FeedCursor& after) {
+  for (;;) {
+    DRUMLIN_ASSIGN(auto page, read_events(c, request, after));
+    const auto is_skipped = [&](const auto& item) {
+      return item.event.is_notice() && item.index <= request.until;
+    };
+    if (page.items.empty() || !std::ranges::all_of(page.items, is_skipped)) return page;
+    after = page.through;
+    after.base = page.eras.base_at(after.index).value_or(0);
+  }
+}
+
 Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request) {
   const backup::Partition& from = request.partition;
   const bool late = !request.cut.empty();
-  const auto page = late ? read_late_events(c, request) : read_events(c, request, request.after);
-  DRUMLIN_TRY(page.status());
   backup::Logged out{{}, request.after};
+  const auto page = late ? read_late_events(c, request) : read_changes(c, request, out.through);
+  DRUMLIN_TRY(page.status());
   uint64_t bytes = 0;
   for (const auto& item : page->items) {
     if ((item.index > request.until && !late) || bytes >= kSavedBytes) break;
-    add_changes(c.shard_of(from), item, out.changes);
     const shard::Event& event = item.event;
+    if (!event.is_notice()) add_changes(c.shard_of(from), item, out.changes);
     if (event.extended && request.has_bodies_after &&
         shard::entry_that_made(*event.extended).value() > *request.has_bodies_after &&
         !std::ranges::binary_search(request.except_keys, event.key)) {

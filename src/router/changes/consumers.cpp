@@ -252,6 +252,7 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
                       page.site_epoch};
   if (request.scan_salt) out.receipt.scan = consumer.scan;
   for (shard::ReadFeedReply::Item& item : page.items) {
+    if (item.event.is_notice() && !consumer.name.starts_with(shard::kWebhookConsumer)) continue;
     if (item.event.resent) item.event.time = item.event.resent->time;
     out.changes.push_back(
         {item.index, std::make_shared<const shard::Event>(std::move(item.event))});

@@ -7,6 +7,7 @@
 #include "router/changes/feeds.h"
 #include "router/changes/indexes.h"
 #include "router/feature_levels.h"
+#include "shard/replication/rules.h"
 
 namespace drumlin::router {
 namespace {
@@ -58,8 +59,12 @@ Result<store::Changes> ChangeRequests::read_changes(const shard::BucketRecord& b
 
 Result<shard::BucketRecord> ChangeRequests::on(store::Configure& request, const store::Call& call) {
   if (request.item == shard::kQuotaItem) DRUMLIN_TRY(levels_.require(shard::kTenants));
-  if (request.item == shard::kReplicationItem && !request.value.empty())
-    DRUMLIN_TRY(levels_.require(shard::kRemotes));
+  if (request.item == shard::kReplicationItem && !request.value.empty()) {
+    DRUMLIN_ASSIGN(const auto replication, shard::Replication::decode(request.value));
+    const bool without_kms =
+        std::ranges::any_of(replication.rules, &shard::ReplicationRule::without_kms);
+    DRUMLIN_TRY(levels_.require(without_kms ? shard::kRulesWithoutKms : shard::kRemotes));
+  }
   if (!is_declaration(request)) return buckets_.configure(request, call);
   DRUMLIN_ASSIGN(const auto before, access_.lookup_for(request.bucket, {}, call, /*fresh=*/true));
   const bool limits_attempts = request.item.starts_with(shard::kGroupConsumer) &&

@@ -225,7 +225,7 @@ Status Expiry::move_if_due(Walk& walk, const shard::ListedKey& item, WallTime si
   const lifecycle::Version version{item.key, item.size, since, walk.old};
   const auto tier_by = [&](const lifecycle::Tags* tags) {
     const std::string_view tier = lifecycle::due_tier(walk.rules, version, tags, walk.now, day_);
-    return tier == item.storage_class ? std::string_view() : tier;
+    return item.in_tier && tier == item.storage_class ? std::string_view() : tier;
   };
   const bool may_be_due =
       !lifecycle::due_tier(walk.rules, version, nullptr, walk.now, day_).empty();

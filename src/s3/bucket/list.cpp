@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/text.h"
 #include "identity/authenticator.h"
 #include "s3/access/canonical_users.h"
 #include "s3/body/body.h"
@@ -19,6 +20,7 @@ namespace {
 constexpr size_t kMaxKeys = 1000;
 // Of memory: partitions give more than is asked for, and XML repeats it.
 constexpr size_t kItemBytes = 2048;
+constexpr std::string_view kOptionalAttributesHeader = "x-amz-optional-object-attributes";
 
 // What both versions have in common.
 struct Listed {
@@ -29,6 +31,8 @@ struct Listed {
   bool url_encoded = false;
   bool with_metadata = false;
   bool milliseconds = false;
+  bool with_restores = false;
+  WallTime now{};  // with them
   store::Listing page;
   std::vector<ListedMetadata> metadata;  // of each item, if it was asked for
   Memory memory;                         // for the page, then for the answer
@@ -53,6 +57,16 @@ Outcome<Listed> parse_common(const Context& context, const Request& request) {
   out.url_encoded = !encoding.empty();
   out.with_metadata = query.get("metadata") == "true";
   out.milliseconds = context.settings.listed_milliseconds;
+  for (const std::string_view names : request.head.headers.all(kOptionalAttributesHeader)) {
+    for (const std::string_view name : split(names, ',')) {
+      if (trim(name).empty()) continue;
+      if (trim(name) != "RestoreStatus") {
+        return invalid_argument("Invalid attribute name specified: there is only RestoreStatus.",
+                                kOptionalAttributesHeader, names);
+      }
+      out.with_restores = true;
+    }
+  }
   return out;
 }
 
@@ -71,6 +85,7 @@ Check fetch(Context& context, const ListPosition& after, Listed& out,
   list.after_is_prefix = after.common_prefix;
   list.limit = out.max_keys;
   list.versions = versions;
+  list.restores = out.with_restores;
   const size_t item_bytes = kItemBytes + (out.with_metadata ? kListedMetadataBytes : 0);
   const size_t memory = std::min(out.max_keys * item_bytes, context.settings.body_bytes_per_user);
   DRUMLIN_S3_ASSIGN(out.memory, acquire_body_bytes(context, memory, context.deadline()));
@@ -79,6 +94,11 @@ Check fetch(Context& context, const ListPosition& after, Listed& out,
   out.page = std::move(page).value();
   // A client that is told to go on must be told where.
   out.page.truncated = out.page.truncated && !out.page.items.empty();
+  if (out.with_restores) {
+    const auto now = context.ask(store::GetTime{});
+    if (!now.ok()) return from_store(now.status());
+    out.now = *now;
+  }
   if (out.with_metadata) {
     DRUMLIN_S3_ASSIGN(out.metadata,
                       read_metadata(context, out.bucket, out.page, versions.has_value()));
@@ -134,6 +154,10 @@ void describe(const XmlNode& node, const shard::ListedKey& item, const Listed& l
   node.number("Size", item.size);
   if (owners != nullptr) owners->describe(node.child("Owner"), owner);
   node.text("StorageClass", shown_storage_class(item.storage_class));
+  if (item.restored_until <= listed.now) return;
+  const XmlNode restore = node.child("RestoreStatus");
+  restore.boolean("IsRestoreInProgress", item.restoring);
+  if (!item.restoring) restore.time("RestoreExpiryDate", item.restored_until);
 }
 
 void add_contents(const XmlNode& root, const Listed& listed, CanonicalUsers* owners,

@@ -1,6 +1,8 @@
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
 #include "s3/config/notification.h"
+#include <algorithm>
 #include <set>
+#include "auth/policy/policy.h"
 #include "base/hash/digest.h"
 #include "base/search.h"
 #include "base/text/text.h"
@@ -41,12 +43,7 @@ Outcome<notify::Rule> read_notification_rule(const XmlElement& element) {
   for (const XmlElement& child : element.children) {
     if (child.name == "Id") rule.id = child.text;
     if (child.name == rule.kind) rule.arn = trim(child.text);
-    if (child.name == "Event") {
-      if (!notify::is_event_name(child.text))
-        return invalid_argument("The event is not supported for notifications", "Event",
-                                child.text);
-      rule.events.push_back(child.text);
-    }
+    if (child.name == "Event") rule.events.push_back(child.text);
     if (child.name != "Filter") continue;
     for (const XmlElement& key : child.children) {
       DRUMLIN_S3_ASSIGN(rule, with_filter(rule, key));
@@ -57,6 +54,28 @@ Outcome<notify::Rule> read_notification_rule(const XmlElement& element) {
   return rule;
 }
 
+bool is_sent(const std::string& event) {
+  return notify::support_of(event) == notify::EventSupport::kSupported;
+}
+
+// `mc event add` asks for s3:ObjectAccessed:* by default, so among others it only gets a warning.
+// Clients change one rule by sending all, so the events of `present` rules are not judged again.
+Check check_events(const notify::Rule& rule, const std::vector<notify::Rule>& present) {
+  const auto is_same = [&](const notify::Rule& each) {
+    return each.arn == rule.arn && each.events == rule.events;
+  };
+  if (std::ranges::any_of(present, is_same)) return good();
+  for (const std::string& event : rule.events) {
+    if (notify::support_of(event) == notify::EventSupport::kUnknown)
+      return invalid_argument("The event is not supported for notifications", "Event", event);
+  }
+  if (std::ranges::any_of(rule.events, is_sent)) return good();
+  return invalid_argument(
+      "The rule would never send a message: reads and failed moves to a tier cause no events. Use "
+      "access logs for reads, and `drumlin admin tier list` for tiers",
+      "Event", rule.events.front());
+}
+
 }  // namespace
 
 Outcome<std::string> read_notification(const Context& context, const Request& request,
@@ -64,11 +83,15 @@ Outcome<std::string> read_notification(const Context& context, const Request& re
   DRUMLIN_S3_ASSIGN(const XmlElement root, read_xml(document, "NotificationConfiguration"));
   if (root.children.size() > kMaxNotifications)
     return Error(ErrorCode::kInvalidArgument, "A bucket has at most 100 notification rules");
+  const auto bucket = context.ask(store::GetBucket{request.target.bucket});
+  if (!bucket.ok()) return bucket_error(bucket.status(), request.target.bucket);
+  const auto present = notify::decode_rules(bucket->setting(shard::kNotificationItem));
   std::vector<std::string> known = context.settings.webhooks;
   std::vector<notify::Rule> rules;
   std::set<std::string> ids;
   for (const XmlElement& element : root.children) {
     DRUMLIN_S3_ASSIGN(notify::Rule rule, read_notification_rule(element));
+    DRUMLIN_S3_TRY(check_events(rule, present));
     if (!contains(known, rule.webhook())) {
       DRUMLIN_S3_ASSIGN(const auto usable, usable_remotes(context, request));
       for (const shard::Remote& remote : usable) {
@@ -87,6 +110,19 @@ Outcome<std::string> read_notification(const Context& context, const Request& re
     rules.push_back(std::move(rule));
   }
   return notify::encode_rules(rules);
+}
+
+void add_notification_warning(std::string_view kept, http::Headers& headers) {
+  std::set<std::string> warnings;
+  for (const notify::Rule& rule : notify::decode_rules(kept)) {
+    for (const std::string& event : rule.events) {
+      if (!is_sent(event))
+        warnings.insert("the event " + auth::quoted_for_warning(event) + " is never sent");
+    }
+  }
+  if (warnings.empty()) return;
+  headers.append(auth::kWarningHeader,
+                 auth::warning_header_value({warnings.begin(), warnings.end()}));
 }
 
 std::string show_notification(std::string_view kept) {

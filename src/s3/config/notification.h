@@ -12,5 +12,7 @@ namespace drumlin::s3 {
 Outcome<std::string> read_notification(const Context& context, const Request& request,
                                        std::string_view document);
 std::string show_notification(std::string_view kept);
+// As BucketSetting::add_headers: warns of the events that are never sent.
+void add_notification_warning(std::string_view kept, http::Headers& headers);
 
 }  // namespace drumlin::s3

@@ -117,7 +117,7 @@ Outcome<ReplicationRule> read_replication_rule(const XmlElement& element,
   DRUMLIN_S3_TRY(read_destination(*destination, usable, out));
   if (const XmlElement* const source = find_named(element.children, "SourceSelectionCriteria")) {
     DRUMLIN_S3_ASSIGN(const auto encrypted, switch_in(*source, "SseKmsEncryptedObjects"));
-    if (!encrypted.value_or(true)) return not_implemented("Leaving out encrypted objects");
+    out.without_kms = !encrypted.value_or(true);
     DRUMLIN_S3_ASSIGN(const auto sent_back, switch_in(*source, "ReplicaModifications"));
     // Every `mc replicate add` asks for it by default.
     if (sent_back.value_or(false) && !out.arn.starts_with("arn:minio:"))

@@ -45,7 +45,9 @@ struct GroupSettings {
   static GroupSettings parse(std::string_view value);
   std::string text() const;
   // Whether the group's workers get the event. A resent one may be from before the prefix changed.
-  bool wants(const Event& event) const { return event.resent || event.key.starts_with(prefix); }
+  bool wants(const Event& event) const {
+    return !event.is_notice() && (event.resent || event.key.starts_with(prefix));
+  }
 
   std::string prefix;         // of keys
   uint32_t max_attempts = 0;  // after which an event is set aside; 0: never

@@ -1,5 +1,6 @@
 #include "shard/feed/apply.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -44,16 +45,22 @@ Event::What event_of(const Change& change) {
 }
 
 // What S3's event messages tell of the object.
-void add_details(const Change& change, Event& event) {
+void describe_in(Event& event, const ObjectRecord& object) {
+  event.etag = object.attributes.etag;
+  event.size = object.size;
+  event.user = object.attributes.user;
+  for (const auto& [name, value] : object.attributes.headers) {
+    if (name == "Content-Type" && value.size() <= kMaxContentTypeBytes) event.content_type = value;
+  }
+}
+
+void add_details(const Change& change, uint32_t level, Event& event) {
   if (change.what == Change::What::kVersionDeleted || is_namespace(change.bucket)) return;
   const auto& object = change.what == Change::What::kVersionDescribed ? change.kept : change.after;
   if (!object) return;
-  event.etag = object->attributes.etag;
-  event.size = object->size;
-  event.user = object->attributes.user;
-  for (const auto& [name, value] : object->attributes.headers) {
-    if (name == "Content-Type" && value.size() <= kMaxContentTypeBytes) event.content_type = value;
-  }
+  describe_in(event, *object);
+  event.untagged =
+      level >= kNotices && event.what == Event::What::kTagged && object->attributes.tags.empty();
 }
 
 void add_key_state(const Change& change, Event& event) {
@@ -107,7 +114,7 @@ Status record_events(Context& c) {
       event.before =
           FormerObject{was.version, was.id, was.attributes.etag, was.size, was.source_id};
     }
-    if (c.state.level >= kEventDetails) add_details(change, event);
+    if (c.state.level >= kEventDetails) add_details(change, c.state.level, event);
     if (c.state.level >= kKeyPrimitives && is_namespace(change.bucket))
       add_key_state(change, event);
     const auto& image = change.kept ? change.kept : change.after;
@@ -118,6 +125,30 @@ Status record_events(Context& c) {
     }
     append_event(c, change.bucket, *row, std::move(event));
   }
+  return {};
+}
+
+Status record_notice(Context& c, const ObjectName& name, const KeptVersion& version,
+                     Event::What what, NoticeDetails details) {
+  // A standby moves its bodies by itself, and gets the notices of its primary.
+  if (c.state.level < kNotices || !takes_writes(c.state.site.role)) return {};
+  DRUMLIN_ASSIGN(auto row, c.bucket_row(name.bucket));
+  if (!row || row->incarnation != name.incarnation || !row->capture.consumed) return {};
+  DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(c.rows, c.keys, name.incarnation));
+  const auto is_webhook = [](const Consumer& it) { return it.name.starts_with(kWebhookConsumer); };
+  if (std::ranges::none_of(consumers.each, is_webhook)) return {};
+  Event event;
+  event.what = what;
+  event.by = c.author;
+  event.key = name.key;
+  event.version = version.object.version;
+  if (row->versioning != Versioning::kNever)
+    event.named = NamedVersion::of(version.object, version.marker);
+  event.time = c.date();
+  event.open = c.locks.oldest();
+  event.notice = std::move(details);
+  describe_in(event, version.object);
+  append_event(c, name.bucket, *row, std::move(event));
   return {};
 }
 

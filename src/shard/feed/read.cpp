@@ -62,7 +62,7 @@ Result<std::string> answer(const Source& from, const ReadFeed& read) {
     last = index;
     DRUMLIN_ASSIGN(Event event, decode_value<Event>(cursor->value(), "event"));
     open_at_last = event.open;
-    if (event.resent || !event.key.starts_with(read.prefix)) {
+    if (event.resent || event.is_notice() || !event.key.starts_with(read.prefix)) {
       ++passed_over;
       continue;
     }

@@ -4,6 +4,9 @@
 // So changes and events match one to one, all replicas have the same events in the same order, and
 // snapshots include them. A bucket that is not followed has no events.
 //
+// A notice is an event without a change: it tells what has become of a version in a tier, or at a
+// destination of replication. Only webhooks and brokers get notices.
+//
 // An event is identified by the index of its entry and its position among that entry's events. A
 // reader's cursor is an index: it has seen all entries up to that one. BucketRow::feed says from
 // which index on the events are complete. TrimFeed removes older ones.
@@ -53,6 +56,13 @@ struct EventOrigin {
   void fields(auto& a) { a(version, number, early); }
 };
 
+struct NoticeDetails {
+  std::string remote;         // the tier, or the destination
+  WallTime restored_until{};  // of a restore
+  bool operator==(const NoticeDetails&) const = default;
+  void fields(auto& a) { a(remote, restored_until); }
+};
+
 // Stored.
 struct Event {
   enum class What : uint8_t {
@@ -63,6 +73,13 @@ struct Event {
     kLockSet = 5,         // retention or legal hold
     kDeleted = 6,         // in a bucket with versions by a delete marker
     kVersionDeleted = 7,  // one version, permanently
+    // Notices.
+    kTransitioned = 8,
+    kRestoreBegun = 9,
+    kRestored = 10,
+    kRestoreEnded = 11,  // the restored copy is released
+    kCopied = 12,        // a destination has accepted the version, or its new tags or lock
+    kCopyFailed = 13,
   };
   What what = What::kWritten;
   Author by;
@@ -92,7 +109,11 @@ struct Event {
   std::optional<Resent> resent = {};
   std::optional<BodyId> extended = {};  // with `image`: as Change::extended
   EventOrigin origin = {};
+  bool untagged = false;  // kTagged: no tags are left
+  NoticeDetails notice = {};
   bool operator==(const Event&) const = default;
+
+  bool is_notice() const { return what >= What::kTransitioned; }
   void fields(auto& a) {
     a(what, by, key, version, named, etag, size, time, transaction, before);
     a.added(1, serial, kCapture);
@@ -106,10 +127,12 @@ struct Event {
     a.added(9, resent, kKeyPrimitives);
     a.added(10, extended, kAppends);
     a.added(11, origin, kEventOrigins);
+    a.added(12, untagged, kNotices);
+    a.added(13, notice, kNotices);
   }
 };
 constexpr bool is_valid(Event::What what) {
-  return what >= Event::What::kWritten && what <= Event::What::kVersionDeleted;
+  return what >= Event::What::kWritten && what <= Event::What::kCopyFailed;
 }
 
 // Removes the oldest events while they are older than `before`, or the rest has more than

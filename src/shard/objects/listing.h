@@ -28,6 +28,7 @@ ListedKey listed(std::string_view key, const Record& object, Arena& texts) {
   item.created = object.created;
   item.etag = texts.copy(object.attributes.etag);
   item.storage_class = texts.copy(storage_class_of(object));
+  item.in_tier = !object.label.tier.empty();
   item.owner = object.attributes.owner;
   if (!object.attributes.checksums.empty()) {
     const auto& [name, value] = object.attributes.checksums.front();
@@ -36,6 +37,10 @@ ListedKey listed(std::string_view key, const Record& object, Arena& texts) {
   }
   return item;
 }
+
+// If the request asks for it, adds the state of the version's restore to its item.
+Status add_restore(const Source& from, const ListPartition& request, const TierLabel& label,
+                   const BodyId& body, ListedKey& item);
 
 // The item for a common prefix.
 ListedKey listed_prefix(std::string_view prefix, Arena& texts);

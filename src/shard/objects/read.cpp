@@ -6,6 +6,7 @@
 #include "shard/objects/listing.h"
 #include "shard/objects/versions.h"
 #include "shard/read_value.h"
+#include "shard/tiers/rows.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -47,6 +48,7 @@ class Lister {
       }
       DRUMLIN_TRY(object.read(cursor->value()));
       bytes += bytes_of(out.emplace_back(listed(key, object, reply_.texts)));
+      DRUMLIN_TRY(add_restore(from_, request_, object.label, object.body, out.back()));
       DRUMLIN_TRY(add_value(object));
       if (out.size() == request_.limit) break;
       request_.descending ? cursor->seek_before(cursor->key()) : cursor->next();
@@ -123,6 +125,16 @@ std::optional<size_t> group_in(const ListPartition& request, std::string_view ke
   const size_t at = key.find(request.delimiter, request.prefix.size());
   if (at == std::string_view::npos) return std::nullopt;
   return at + request.delimiter.size();
+}
+
+Status add_restore(const Source& from, const ListPartition& request, const TierLabel& label,
+                   const BodyId& body, ListedKey& item) {
+  if (!request.restores || label.tier.empty() || label.restored_until <= from.state.time.date)
+    return {};
+  DRUMLIN_ASSIGN(const bool local, is_local(from.view, from.keys, body));
+  item.restored_until = label.restored_until;
+  item.restoring = !local;
+  return {};
 }
 
 ListedKey listed_prefix(std::string_view prefix, Arena& texts) {

@@ -106,6 +106,7 @@ class VersionLister {
     const ListedVersion of{object.id, rank_of(object), false, true};
     present_->next();
     ListedKey item = listed(key, object, texts);
+    DRUMLIN_TRY(add_restore(from_, request_, object.label, object.body, item));
     item.source_id = texts.copy(object.source_id);
     item.of = of;
     return item;
@@ -117,6 +118,7 @@ class VersionLister {
     const ListedVersion of{kept.object.id, rank, kept.marker, last_ != key};
     kept_->next();
     ListedKey item = listed(key, kept.object, texts);
+    DRUMLIN_TRY(add_restore(from_, request_, kept.object.label, kept.object.body, item));
     item.replaced = kept.replaced;
     item.source_id = texts.copy(kept.object.source_id);
     item.of = of;

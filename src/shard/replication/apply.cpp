@@ -6,6 +6,7 @@
 #include "base/search.h"
 #include "base/text/uri.h"
 #include "shard/apply.h"
+#include "shard/feed/apply.h"
 #include "shard/feed/rows.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/replication/rules.h"
@@ -34,6 +35,18 @@ void replace_receipt(ObjectRecord& version, const CopyReceipt& receipt) {
   } else {
     *found = receipt;
   }
+}
+
+// A version that has failed is tried again each hour, but only its first failure is news.
+Status note_outcome(Context& c, const ObjectName& name, const KeptVersion& version,
+                    const CopyReceipt& receipt) {
+  const CopyReceipt* const before = receipt_for(version.object, receipt.remote);
+  const bool is_news = receipt.failed ? before == nullptr || !before->failed
+                                      : before == nullptr || *before != receipt;
+  if (!is_news) return {};
+  return record_notice(c, name, version,
+                       receipt.failed ? Event::What::kCopyFailed : Event::What::kCopied,
+                       {receipt.remote});
 }
 
 // A destination puts each new copy on top, so the later versions must be copied again. Returns
@@ -125,6 +138,7 @@ Result<Reply> apply(Context& c, const NoteCopy& note) {
   if (c.state.level < kSharedParts) receipt.etag.clear();  // an earlier release would drop it
   DRUMLIN_ASSIGN(auto found, find_version(c.rows, c.keys, note.incarnation, note.key, note.id));
   if (found && rank_of(found->version.object) == note.rank) {
+    DRUMLIN_TRY(note_outcome(c, ObjectName::of(note), found->version, receipt));
     replace_receipt(found->version.object, receipt);
     rewrite_version(c, ObjectName::of(note), *found);
   } else {

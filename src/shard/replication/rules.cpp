@@ -17,6 +17,12 @@ bool is_replica_header(const Pairs::value_type& header) {
   return header.first == kReplicationStatusHeader;
 }
 
+// The second byte of a seal is its encryption::Kind, in a room that this one does not know.
+bool uses_kms(const ObjectAttributes& attributes) {
+  constexpr char kNamedKey = 2;
+  return attributes.seal.size() > 1 && attributes.seal[1] == kNamedKey;
+}
+
 }  // namespace
 
 bool is_replica(const ObjectAttributes& attributes) {
@@ -56,6 +62,7 @@ const ReplicationRule* Replication::rule_for(std::string_view remote, std::strin
     if (matches && (best == nullptr || rule.priority > best->priority)) best = &rule;
   }
   if (best == nullptr || (marker && !best->markers)) return nullptr;
+  if (best->without_kms && uses_kms(version.attributes)) return nullptr;
   return receipt != nullptr || best->existing ? best : nullptr;
 }
 

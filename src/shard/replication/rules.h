@@ -28,10 +28,13 @@ struct ReplicationRule {
   bool deletes = false;   // permanent deletes of versions are repeated there
   bool existing = false;  // also versions from before the remote was a destination of the bucket
   std::string storage_class;
-  std::string kms_key;  // for the copies of encrypted objects; empty: SSE-S3
+  std::string kms_key;       // for the copies of encrypted objects; empty: SSE-S3
+  bool without_kms = false;  // versions with SSE-KMS are left out
   void fields(auto& a) {
     a(enabled, priority, prefix, tags, arn, remote, target, markers, deletes, existing);
     a(storage_class, kms_key);
+    // A release that ignored it would send away what must stay.
+    a.required(128, "without SSE-KMS", without_kms, kRulesWithoutKms);
   }
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/search.h"
 #include "shard/apply.h"
+#include "shard/feed/apply.h"
 #include "shard/large/apply.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
@@ -88,7 +89,7 @@ void forget_failures(Relocation& row) {
   row.not_before = {};
 }
 
-Status set_wanted(Context& c, TierRows& rows, uint64_t number, const std::string& owner,
+Status set_wanted(Context& c, TierRows& rows, uint64_t number, const SharedBody::Waiting& version,
                   const TierLabel& label) {
   DRUMLIN_ASSIGN(auto row, rows.take(number));
   if (!row && label.tier.empty()) return {};
@@ -96,9 +97,11 @@ Status set_wanted(Context& c, TierRows& rows, uint64_t number, const std::string
     DRUMLIN_ASSIGN(auto body, read_large_body(c.rows, c.keys, number));
     if (!body || body->size == 0) return {};  // lost in a salvage
     body->coding = {};
-    row = Relocation{std::move(*body), owner, {}, number};
+    row = Relocation{std::move(*body), version.bucket + "/" + version.key, {}, number};
   }
   row->wanted = label;
+  row->restored_for.reset();
+  if (c.state.level >= kNotices && label.restored_until > c.date()) row->restored_for = version;
   forget_failures(*row);
   return rows.put(std::move(*row));
 }
@@ -115,7 +118,6 @@ void wait_for_parts(Context& c, const BodyId& body, SharedBody shared,
 
 Status set_wanted(Context& c, const BodyId& body, const SharedBody::Waiting& version,
                   const TierLabel& label) {
-  const std::string owner = version.bucket + "/" + version.key;
   return TierRows::edit(c, [&](TierRows& rows) -> Status {
     for (std::optional<BodyId> next = body; next;) {
       DRUMLIN_ASSIGN(auto shared, c.read<SharedBody>(c.keys.shared(*next), "shared body"));
@@ -125,7 +127,7 @@ Status set_wanted(Context& c, const BodyId& body, const SharedBody::Waiting& ver
       }
       DRUMLIN_ASSIGN(const ObjectParts list, list_of(c.rows, c.keys, *next, false));
       for (const ObjectPart& part : list.parts) {
-        if (part.body != 0) DRUMLIN_TRY(set_wanted(c, rows, part.body, owner, label));
+        if (part.body != 0) DRUMLIN_TRY(set_wanted(c, rows, part.body, version, label));
       }
       next = list.previous;
     }
@@ -145,6 +147,39 @@ Result<Reply> change_relocation(Context& c, uint64_t body, const Change& change)
     return rows.put(std::move(*row));
   }));
   return applies ? reply_of(Code::kOk, Detail::kNone, c.index()) : refused(Detail::kNone);
+}
+
+// Tells of a restore that has brought the body back, or has released it. A version gets one
+// notice: when all its parts are back, and when the last of them is released.
+Status note_restore(Context& c, const SharedBody::Waiting& of, uint64_t body, Event::What what) {
+  DRUMLIN_ASSIGN(const auto found, find_version(c.rows, c.keys, of.incarnation, of.key, of.id));
+  if (!found || found->version.marker) return {};
+  const ObjectRecord& object = found->version.object;
+  const auto parts = parts_of(c.rows, c.keys, object.body, false);
+  if (parts.is(Code::kCorrupt)) return {};  // a salvage has lost some
+  DRUMLIN_TRY(parts.status());
+  auto part = std::ranges::find(*parts, body, &ObjectPart::body);
+  if (part == parts->end()) return {};
+  if (what == Event::What::kRestored) {
+    DRUMLIN_ASSIGN(const bool whole, is_local(c.rows, c.keys, object.body));
+    if (!whole || object.label.restored_until <= c.date()) return {};
+  } else if (std::any_of(++part, parts->end(), [](const ObjectPart& it) { return it.size > 0; })) {
+    return {};
+  }
+  return record_notice(c, ObjectName::of(of), found->version, what,
+                       {object.label.tier, object.label.restored_until});
+}
+
+Status note_label(Context& c, const SetLabel& set, const KeptVersion& version) {
+  const TierLabel& label = version.object.label;
+  const auto note = [&](Event::What what) {
+    return record_notice(c, ObjectName::of(set), version, what, {label.tier, label.restored_until});
+  };
+  if (!set.tier.empty()) return note(Event::What::kTransitioned);
+  DRUMLIN_TRY(note(Event::What::kRestoreBegun));
+  const Result<bool> whole = is_local(c.rows, c.keys, version.object.body);
+  if (!whole.ok()) return whole.is(Code::kCorrupt) ? Status() : whole.status();
+  return *whole ? note(Event::What::kRestored) : Status();
 }
 
 }  // namespace
@@ -196,6 +231,7 @@ Result<Reply> apply(Context& c, const SetLabel& set) {
   if (version.version != set.version) return refused(Detail::kPartChanged);
   if (version.body.kind == BodyKind::kInline || (set.tier.empty() && version.label.tier.empty()))
     return reply_of(Code::kFailedPrecondition, Detail::kCondition, version.version);
+  const bool is_news = set.tier != version.label.tier;
   if (set.tier.empty()) {
     version.label.restored_until = set.restored_until;
   } else {
@@ -203,6 +239,7 @@ Result<Reply> apply(Context& c, const SetLabel& set) {
   }
   rewrite_version(c, ObjectName::of(set), *found);
   DRUMLIN_TRY(follow_label(c, ObjectName::of(set), version));
+  if (is_news) DRUMLIN_TRY(note_label(c, set, found->version));
   return reply_of(Code::kOk, Detail::kNone, version.version);
 }
 
@@ -219,6 +256,7 @@ Result<Reply> apply(Context& c, const BeginMove& begin) {
 }
 
 Result<Reply> apply(Context& c, const FinishMove& finish) {
+  std::optional<SharedBody::Waiting> released;
   const auto switch_over = [&](TierRows& rows, Relocation& row) -> Result<bool> {
     if (row.attempt == finish.object) {
       DRUMLIN_TRY(rows.retire(row.stored, false));
@@ -227,11 +265,13 @@ Result<Reply> apply(Context& c, const FinishMove& finish) {
     if (row.stored != finish.object) return false;
     row.etag = finish.etag;
     forget_failures(row);
-    if (row.step_at(c.date()) == MoveStep::kReleaseLocal)
-      DRUMLIN_TRY(release_chunks(c, std::exchange(row.local, 0)));
+    if (row.step_at(c.date()) != MoveStep::kReleaseLocal) return true;
+    DRUMLIN_TRY(release_chunks(c, std::exchange(row.local, 0)));
+    released = std::exchange(row.restored_for, std::nullopt);
     return true;
   };
   DRUMLIN_ASSIGN(const Reply reply, change_relocation(c, finish.body, switch_over));
+  if (released) DRUMLIN_TRY(note_restore(c, *released, finish.body, Event::What::kRestoreEnded));
   if (reply.code == Code::kOk) return reply;
   // It was retired before, but the tier may have deleted it before the upload ended.
   probe(c.probes, "tier.move_overtaken");
@@ -245,7 +285,8 @@ Result<Reply> apply(Context& c, const BeginLocalCopy& begin) {
 }
 
 Result<Reply> apply(Context& c, const KeepLocalCopy& keep) {
-  return change_relocation(c, keep.body, [&](TierRows& /*rows*/, Relocation& row) -> Result<bool> {
+  std::optional<SharedBody::Waiting> restored;
+  const auto take_copy = [&](TierRows& /*rows*/, Relocation& row) -> Result<bool> {
     LargeBody expected = row.body;
     expected.number = keep.large.number;
     if (row.local != 0 || keep.large != expected) return false;
@@ -253,8 +294,12 @@ Result<Reply> apply(Context& c, const KeepLocalCopy& keep) {
     if (!taken) return false;
     row.local = keep.large.number;
     forget_failures(row);
+    restored = row.restored_for;
     return true;
-  });
+  };
+  DRUMLIN_ASSIGN(const Reply reply, change_relocation(c, keep.body, take_copy));
+  if (restored) DRUMLIN_TRY(note_restore(c, *restored, keep.body, Event::What::kRestored));
+  return reply;
 }
 
 Result<Reply> apply(Context& c, const NoteTierError& note) {

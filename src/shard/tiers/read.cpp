@@ -5,7 +5,6 @@
 #include <set>
 
 #include "shard/large/codec.h"
-#include "shard/large/parts.h"
 #include "shard/read_value.h"
 #include "shard/tiers/rows.h"
 
@@ -76,15 +75,11 @@ Result<std::string> answer(const Source& from, const FindTierObjects& find) {
 }
 
 Result<std::string> answer(const Source& from, const IsLocal& ask) {
-  const auto parts = parts_of(from.view, from.keys, ask.body, false);
+  const auto local = is_local(from.view, from.keys, ask.body);
   // The object was deleted since the asker has read it.
-  if (parts.is(Code::kCorrupt)) return encode_value(IsLocalReply{false});
-  DRUMLIN_TRY(parts.status());
-  for (const ObjectPart& part : *parts) {
-    DRUMLIN_ASSIGN(const auto row, read_relocation(from.view, from.keys, part.body));
-    if (row && row->local == 0) return encode_value(IsLocalReply{false});
-  }
-  return encode_value(IsLocalReply{true});
+  if (local.is(Code::kCorrupt)) return encode_value(IsLocalReply{false});
+  DRUMLIN_TRY(local.status());
+  return encode_value(IsLocalReply{*local});
 }
 
 }  // namespace drumlin::shard

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "shard/large/codec.h"
+#include "shard/large/parts.h"
 #include "shard/large/rows.h"
 #include "shard/read_value.h"
 
@@ -29,6 +30,16 @@ Result<std::optional<LargeBody>> describe_body(const kv::View& view, const Keys&
   DRUMLIN_ASSIGN(auto moved, read_relocation(view, keys, number));
   if (moved) body = std::move(moved->body);
   return body;
+}
+
+Result<bool> is_local(const kv::View& view, const Keys& keys, const BodyId& body) {
+  DRUMLIN_ASSIGN(const auto parts, parts_of(view, keys, body, false));
+  // The last parts are fetched last, so during a restore this ends early.
+  for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
+    DRUMLIN_ASSIGN(const auto row, read_relocation(view, keys, part->body));
+    if (row && row->local == 0) return false;
+  }
+  return true;
 }
 
 Result<TierUsages> read_tier_usages(const kv::View& view, const Keys& keys) {

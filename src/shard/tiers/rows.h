@@ -16,6 +16,9 @@ Result<std::optional<Relocation>> read_relocation(const kv::View& view, const Ke
 // The size and checksums of a large body, wherever its bytes are. Nothing: it is gone.
 Result<std::optional<LargeBody>> describe_body(const kv::View& view, const Keys& keys,
                                                uint64_t number);
+// Whether the cluster has all bytes of an object. kCorrupt: also if the body is gone.
+Result<bool> is_local(const kv::View& view, const Keys& keys, const BodyId& body);
+
 Result<TierUsages> read_tier_usages(const kv::View& view, const Keys& keys);
 
 // Adds what the row counts for to the usage, or with a `sign` of -1 subtracts it.

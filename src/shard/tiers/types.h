@@ -52,6 +52,8 @@ struct Relocation {
   MoveStep step = MoveStep::kNone;
   WallTime due{};
   std::string etag = {};  // that `stored` had when it was verified; empty: not known
+  // The version that is restored, for the notices of its restore.
+  std::optional<SharedBody::Waiting> restored_for = {};
 
   MoveStep step_at(WallTime now) const;
   // The tier in whose queue it is. REQUIRES: it has a step.
@@ -59,6 +61,7 @@ struct Relocation {
   void fields(auto& a) {
     a(body, owner, wanted, local, stored, attempt, failures, not_before, step, due);
     a.added(1, etag, kTierEtags);
+    a.added(4, restored_for, kNotices);
     if (!stored && (local == 0 || step == MoveStep::kFetch)) a.fail();
   }
 };

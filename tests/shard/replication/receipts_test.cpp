@@ -5,6 +5,7 @@
 #include "shard/check_rows.h"
 #include "shard/objects/versions.h"
 #include "shard/replication/rules.h"
+#include "shard/txn/codec.h"
 #include "shard/upkeep.h"
 #include "tests/shard/replica.h"
 
@@ -76,6 +77,27 @@ struct ReceiptsTest : ::testing::Test {
   Replica r;
   uint64_t epoch = 1;
 };
+
+TEST_F(ReceiptsTest, AnOutcomeIsANoticeOnceAndOnlyWithAWebhook) {
+  using What = Event::What;
+  const ObjectRecord first = write();
+  note(first);
+  declare({"replication:far", "webhook:w"});
+  const ObjectRecord second = write();
+  NoteCopy failure{"b", kIncarnation, "k", second.id, rank_of(second), {"far", 9}};
+  failure.receipt.failed = true;
+  for (int repeats = 0; repeats < 2; ++repeats)
+    r.run(failure);
+  for (int repeats = 0; repeats < 2; ++repeats)
+    note(second);
+  const ReadConsumers all{"b", kIncarnation, epoch, "replication:far", 100};
+  std::vector<What> kinds;
+  for (const auto& item : ask<ReadConsumersReply>(all).items)
+    kinds.push_back(item.event.what);
+  EXPECT_EQ(kinds, (std::vector{What::kWritten, What::kWritten, What::kCopyFailed, What::kCopied}));
+  EXPECT_EQ(ask<ReadFeedReply>(ReadFeed{"b", kIncarnation, first.version, 100, {}}).items.size(),
+            1U);
+}
 
 TEST_F(ReceiptsTest, NewVersionsAndMarkersAwaitACopyAtEachDestination) {
   write();

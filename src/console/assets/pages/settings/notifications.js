@@ -16,6 +16,9 @@ const EVENTS = {
   "s3:LifecycleExpiration:*": "Expired",
   "s3:ObjectTagging:*": "Tags changed",
   "s3:ObjectAcl:Put": "ACL changed",
+  "s3:LifecycleTransition": "Moved to a tier",
+  "s3:ObjectRestore:*": "Restored from a tier",
+  "s3:Replication:OperationFailedReplication": "Replication failed",
 };
 
 /** @param {Element | undefined} rule "Queue", "Topic" or "CloudFunction", which work alike */
