@@ -17,7 +17,7 @@
 #include "http/cookies.h"
 #include "oidc/locations.h"
 #include "oidc/provider.h"
-#include "oidc/proxy.h"
+#include "proxy/proxy.h"
 #include "tests/oidc/tokens.h"
 
 namespace drumlin::fuzz {
@@ -50,7 +50,7 @@ void check_provider_texts(std::string_view text) {
   DRUMLIN_CHECK(!found.ok() || !(found->keys.starts_with("http://id.test/") ||
                                  found->token.starts_with("http://id.test/")));
   (void)oidc::parse_providers({"p https://id.test audience=app"}, {std::string(text)}).ok();
-  const auto proxy = oidc::Proxy::parse(text, {std::string(text), "id.test"});
+  const auto proxy = Proxy::parse(text, {std::string(text), "id.test"});
   DRUMLIN_CHECK(!proxy.ok() || !proxy->serves({"id.test", 443}));
 }
 

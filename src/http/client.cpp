@@ -20,6 +20,8 @@ Status failed_as(Code code, const Status& cause) {
 
 constexpr size_t kInlineBody = 4 * 1024;  // less than any connection takes before it is read
 constexpr size_t kBodyBlock = 64 * 1024;
+constexpr uint64_t kMaxBufferedBytes = 8 << 20;  // by both ends, and by what lies in between
+constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;
 
 bool fits_request_line(std::string_view part) {
   const auto bad = [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == 0x7f; };
@@ -34,26 +36,50 @@ bool repeatable(std::string_view method) {
 
 struct Client::Connection {
   Connection(Runtime& runtime, std::unique_ptr<Stream> byte_stream, size_t head_bytes)
-      : stream(std::move(byte_stream)),
+      : clock(runtime.clock()),
+        stream(std::move(byte_stream)),
         reader(*stream, head_bytes),
         writers(runtime.scheduler(), runtime.clock()) {}
+
+  // Sets the stream's deadlines. Called at the start of a request, and whenever bytes have moved.
+  void renew_deadlines() const {
+    Instant until = deadline;
+    if (silence != Duration()) {
+      const uint64_t buffered = answered ? 0 : std::min(sent, kMaxBufferedBytes);
+      until = std::min(
+          until, after(clock, silence + std::chrono::seconds(buffered / kSlowestBytesPerSecond)));
+    }
+    stream->set_read_deadline(std::min(until, continue_deadline));
+    stream->set_write_deadline(until);
+  }
+  void note_progress() const {
+    if (silence != Duration()) renew_deadlines();
+  }
+
+  Clock& clock;
   std::unique_ptr<Stream> stream;
   MessageReader reader;
   WaitGroup writers;    // fibers that send a body
   uint64_t sent = 0;    // bytes of the request under way
   bool reused = false;  // it has carried a request before
   bool closed = false;  // by close()
+  // Of the request under way.
+  Instant deadline = kNever;
+  Instant continue_deadline = kNever;
+  Duration silence{};
+  bool answered = false;
 };
 
 struct Client::Attempt {
   const RequestHead& head;
   std::string_view body;
-  Instant deadline;
-  size_t max_response_bytes;
+  const Options& options;
   std::shared_ptr<Connection> connection = nullptr;
-  bool answer_begun = false;  // a byte of it came
-  bool answered = false;      // a final head came
-  bool lost = false;          // failed because the connection ended
+  Instant began{};
+  bool doubts_connection = false;  // Options::silence_if_reused applies
+  bool answer_begun = false;       // a byte of it came
+  bool answered = false;           // a final head came
+  bool lost = false;               // failed because the connection ended, or seems to have
   bool body_held_back = false;
 };
 
@@ -80,7 +106,7 @@ bool Client::connected() const {
 }
 
 Result<Client::Response> Client::request(const RequestHead& head, std::string_view body,
-                                         Instant deadline, size_t max_response_bytes) {
+                                         const Options& options) {
   struct Busy {
     explicit Busy(bool& f) : flag(f) {
       DRUMLIN_CHECK(!flag, "one request at a time");
@@ -93,12 +119,12 @@ Result<Client::Response> Client::request(const RequestHead& head, std::string_vi
   if (!fits_request_line(head.method) || !fits_request_line(head.target)) {
     return Status(Code::kInvalidArgument, "method or target");
   }
-  Attempt first{head, body, deadline, max_response_bytes};
+  Attempt first{head, body, options};
   auto response = attempt(first);
   if (response.ok() || first.connection == nullptr) return response;
   const bool stale = first.connection->reused && first.lost && !first.answer_begun;
   if (!stale || !repeatable(head.method)) return response;
-  Attempt second{head, body, deadline, max_response_bytes};
+  Attempt second{head, body, options};
   return attempt(second);
 }
 
@@ -113,13 +139,20 @@ Result<std::shared_ptr<Client::Connection>> Client::connect(Instant deadline) {
 }
 
 Result<Client::Response> Client::attempt(Attempt& attempt) {
+  const Options& options = attempt.options;
+  const Instant head_deadline = std::min(options.deadline, options.head_deadline);
   if (connection_ == nullptr) {
-    DRUMLIN_ASSIGN(connection_, connect(attempt.deadline));
+    DRUMLIN_ASSIGN(connection_, connect(head_deadline));
   }
   const std::shared_ptr<Connection> connection = attempt.connection = connection_;
   connection->sent = 0;
-  connection->stream->set_read_deadline(attempt.deadline);
-  connection->stream->set_write_deadline(attempt.deadline);
+  attempt.began = runtime_.clock().now();
+  attempt.doubts_connection = connection->reused && repeatable(attempt.head.method) &&
+                              options.silence_if_reused != Duration();
+  connection->deadline = head_deadline;
+  connection->silence = attempt.doubts_connection ? options.silence_if_reused : options.silence;
+  connection->answered = false;
+  connection->renew_deadlines();
 
   Response response;
   const Status status = exchange(attempt, response);
@@ -138,7 +171,10 @@ Result<Client::Response> Client::attempt(Attempt& attempt) {
     return response;
   }
   if (status.is(Code::kTooLarge)) return status;
-  attempt.lost = !connection->closed && (status.is(Code::kClosed) || status.is(Code::kIo));
+  const bool seems_dropped = attempt.doubts_connection && status.is(Code::kTimeout) &&
+                             runtime_.clock().now() < head_deadline;
+  attempt.lost =
+      !connection->closed && (status.is(Code::kClosed) || status.is(Code::kIo) || seems_dropped);
   return failed_as(connection->sent > 0 ? Code::kOutcomeUnknown : Code::kUnavailable, status);
 }
 
@@ -161,6 +197,13 @@ Status Client::exchange(Attempt& attempt, Response& response) {
       DRUMLIN_TRY(read_head(attempt, response));
     } while (!attempt.answered);
   }
+  response.waited = runtime_.clock().now() - attempt.began;
+  connection.deadline = attempt.options.deadline;
+  connection.silence = attempt.options.silence;
+  connection.answered = true;
+  connection.renew_deadlines();
+  if (attempt.options.sink && response.head.status / 100 == 2)
+    return pass_body(attempt, response.head);
   return read_body(attempt, response);
 }
 
@@ -187,6 +230,7 @@ Status Client::send(Connection& connection, std::string_view first, std::string_
     DRUMLIN_ASSIGN(const size_t n,
                    connection.stream->write_some(std::span(pieces).first(second.empty() ? 1 : 2)));
     connection.sent += n;
+    connection.note_progress();
     const size_t of_first = std::min(n, first.size());
     first.remove_prefix(of_first);
     second.remove_prefix(n - of_first);
@@ -207,16 +251,17 @@ void Client::send_aside(const Attempt& attempt) {
 
 // Returns when the body may be sent, or (attempt.answered) need not be.
 Status Client::await_continue(Attempt& attempt, Response& response) {
-  Stream& stream = *attempt.connection->stream;
-  const Instant patience = after(runtime_.clock(), limits_.continue_timeout);
-  stream.set_read_deadline(std::min(attempt.deadline, patience));
+  Connection& connection = *attempt.connection;
+  connection.continue_deadline = after(runtime_.clock(), limits_.continue_timeout);
+  connection.renew_deadlines();
   for (;;) {
     const Status status = read_head(attempt, response);
-    if (status.is(Code::kTimeout) && patience < attempt.deadline) break;
+    if (status.is(Code::kTimeout) && connection.continue_deadline < connection.deadline) break;
     if (!status.ok()) return status;
     if (attempt.answered || response.head.status == 100) break;
   }
-  stream.set_read_deadline(attempt.deadline);
+  connection.continue_deadline = kNever;
+  connection.renew_deadlines();
   return {};
 }
 
@@ -236,6 +281,7 @@ Status Client::read_head(Attempt& attempt, Response& response) {
     if (*n == 0)
       return {Code::kClosed, Reason::kClosedByServer, "the server closed the connection"};
     attempt.answer_begun = true;
+    attempt.connection->note_progress();
   }
   const auto malformed = reader.take_response(attempt.head.method == "HEAD", response.head);
   if (malformed) return {Code::kInvalidArgument, "malformed answer: " + malformed->reason};
@@ -247,7 +293,7 @@ Status Client::read_head(Attempt& attempt, Response& response) {
 Status Client::read_body(const Attempt& attempt, Response& response) {
   MessageReader& reader = attempt.connection->reader;
   const Status too_large(Code::kTooLarge, "answer over the limit");
-  if (reader.body_left().value_or(0) > attempt.max_response_bytes) return too_large;
+  if (reader.body_left().value_or(0) > attempt.options.max_response_bytes) return too_large;
   std::string& body = response.body;
   size_t have = 0;
   while (!reader.body_done()) {
@@ -255,9 +301,21 @@ Status Client::read_body(const Attempt& attempt, Response& response) {
     body.resize(have + std::max(expected, kBodyBlock));
     DRUMLIN_ASSIGN(const size_t n, reader.read_body({body.data() + have, body.size() - have}));
     have += n;
-    if (have > attempt.max_response_bytes) return too_large;
+    attempt.connection->note_progress();
+    if (have > attempt.options.max_response_bytes) return too_large;
   }
   body.resize(have);
+  return {};
+}
+
+Status Client::pass_body(const Attempt& attempt, const ResponseHead& head) {
+  MessageReader& reader = attempt.connection->reader;
+  std::string block(std::min<uint64_t>(reader.body_left().value_or(kBodyBlock), kBodyBlock), '\0');
+  while (!reader.body_done()) {
+    DRUMLIN_ASSIGN(const size_t n, reader.read_body(block));
+    if (n > 0) DRUMLIN_TRY(attempt.options.sink(head, {block.data(), n}));
+    attempt.connection->note_progress();
+  }
   return {};
 }
 

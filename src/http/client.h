@@ -38,6 +38,20 @@ class Client {
   struct Response {
     ResponseHead head;
     std::string body;
+    Duration waited{};  // from the start of the attempt to the head
+  };
+  struct Options {
+    Instant deadline = kNever;
+    size_t max_response_bytes = 0;
+    Instant head_deadline = kNever;  // for the head of the answer
+    // The longest time without a byte in either direction; 0: no limit. More is allowed after a
+    // write, because buffers hide how fast those bytes travel.
+    Duration silence{};
+    // The same before the answer to a GET or HEAD on a reused connection, which a firewall may have
+    // dropped without a reset. The request is then sent once more.
+    Duration silence_if_reused{};
+    // Takes the body of a 2xx answer as it arrives, without a limit. An error ends the request.
+    std::function<Status(const ResponseHead& head, std::string_view piece)> sink = {};
   };
 
   // Without `connect`: by runtime.network().
@@ -50,7 +64,10 @@ class Client {
   // the body is held back until the server asks for it; if it answers at once, the body is never
   // sent. `body` must live until the return. Yields; one fiber at a time.
   Result<Response> request(const RequestHead& head, std::string_view body, Instant deadline,
-                           size_t max_response_bytes);
+                           size_t max_response_bytes) {
+    return request(head, body, Options{deadline, max_response_bytes});
+  }
+  Result<Response> request(const RequestHead& head, std::string_view body, const Options& options);
 
   // Closes the connection; a request under way fails. The next one connects anew. Does not yield.
   void close();
@@ -65,6 +82,7 @@ class Client {
   Status exchange(Attempt& attempt, Response& response);
   std::string compose(const Attempt& attempt) const;
   static Status send(Connection& connection, std::string_view first, std::string_view second);
+  static Status pass_body(const Attempt& attempt, const ResponseHead& head);
   void send_aside(const Attempt& attempt);
   Status await_continue(Attempt& attempt, Response& response);
   static Status read_head(Attempt& attempt, Response& response);

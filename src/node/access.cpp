@@ -5,25 +5,19 @@
 #include "notify/sender.h"
 #include "oidc/client.h"
 #include "oidc/provider.h"
+#include "transfer/environment.h"
 
 namespace drumlin::node {
 namespace {
 
-// The environment's proxy may be meant for other programs. So it neither stops a node from
-// starting, nor from reaching a provider directly.
-std::optional<oidc::Proxy> proxy_for_providers(const Config& config, observe::Observer observer) {
-  if (config.oidc_proxy == "none") return std::nullopt;
-  std::vector<std::string> exceptions = config.oidc_no_proxy;
-  if (!config.oidc_proxy.empty()) return oidc::Proxy::parse(config.oidc_proxy, exceptions).value();
-  if (config.https_proxy.empty()) return std::nullopt;
-  exceptions.insert(exceptions.end(), {config.no_proxy, "localhost", "127.0.0.1", "::1"});
-  auto proxy = oidc::Proxy::parse(config.https_proxy, exceptions);
-  if (!proxy.ok()) {
-    observer.log.warn("oidc", "HTTPS_PROXY is not used", {{"why", proxy.status().message()}});
-    return std::nullopt;
-  }
-  proxy->is_optional = true;
-  return std::move(*proxy);
+// The setting was checked. A malformed variable must not stop the node from starting.
+std::optional<Proxy> proxy_for_providers(const Config& config, observe::Observer observer) {
+  const auto variables = transfer::Environment::of(config.client_variables);
+  auto proxy = Proxy::choose(config.oidc_proxy, config.oidc_no_proxy, variables.https_proxy,
+                             variables.no_proxy);
+  if (proxy.ok()) return std::move(*proxy);
+  observer.log.warn("oidc", "HTTPS_PROXY is not used", {{"why", proxy.status().message()}});
+  return std::nullopt;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "base/hash/digest.h"
 #include "tls/outgoing.h"
+#include "transfer/environment.h"
 
 namespace drumlin::node {
 namespace {
@@ -33,6 +34,28 @@ Result<tracing::Settings> read_tracing(const LocalNode& self, const Hooks& hooks
   return out;
 }
 
+void set_up_s3_clients(const LocalNode& self, const Hooks& hooks, remote::Settings& out) {
+  const Config& config = self.config;
+  const auto variables = transfer::Environment::of(config.client_variables);
+  const auto choose = [&](const std::string& variable) -> std::optional<Proxy> {
+    auto proxy =
+        Proxy::choose(config.remotes_proxy, config.remotes_no_proxy, variable, variables.no_proxy);
+    if (proxy.ok()) return std::move(*proxy);
+    self.observer.log.warn("remotes", "the proxy of the environment is not used",
+                           {{"why", proxy.status().message()}});
+    return std::nullopt;
+  };
+  out.proxies = {choose(variables.https_proxy), choose(variables.http_proxy)};
+  out.sts_url = config.sts_url.empty() ? variables.sts_url : config.sts_url;
+  const std::string file = config.web_identity_token_file.empty()
+                               ? variables.web_identity_token_file
+                               : config.web_identity_token_file;
+  if (file.empty()) return;
+  out.read_web_identity_token = [&self, &hooks, file] {
+    return self.runtime.offload([&] { return hooks.read_file(file); });
+  };
+}
+
 // The issuers are read when they are first needed, since a remote can be added at any time.
 Result<remote::Settings> read_remote_settings(const LocalNode& self, const Hooks& hooks) {
   const Config& config = self.config;
@@ -53,6 +76,8 @@ Result<remote::Settings> read_remote_settings(const LocalNode& self, const Hooks
   out.root_access_key = config.owner_key();
   out.day = config.lifecycle_day;
   out.delete_delay = config.tier_delete_delay;
+  out.check_days = config.tier_check_days;
+  set_up_s3_clients(self, hooks, out);
   out.cluster_id = [&config] { return hex(config.cluster_id()); };
   return out;
 }

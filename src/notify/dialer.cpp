@@ -51,7 +51,8 @@ Result<std::unique_ptr<Stream>> Dialer::connect(const Endpoint& to, bool with_tl
       Code::kUnavailable,
       fmt::format("{} has the private address {}: list it in notifications.private_networks",
                   to.host, addresses.front()));
-  if (host_kind(to.host) == HostKind::kName || named_by == NamedBy::kServer) {
+  if (named_by == NamedBy::kServer ||
+      (named_by == NamedBy::kOperator && host_kind(to.host) == HostKind::kName)) {
     std::erase_if(addresses, [&](const std::string& each) {
       return !may_connect(each, settings_.private_networks);
     });

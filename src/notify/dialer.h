@@ -23,6 +23,7 @@ class Dialer {
   enum class NamedBy : uint8_t {
     kOperator,  // a numeric address needs no check
     kServer,
+    kSetting,  // of this node, such as its proxy: any address is allowed
   };
 
   Dialer(Runtime& runtime, DialSettings settings);

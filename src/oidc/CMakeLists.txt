@@ -1,4 +1,4 @@
 drumlin_room(
   NAME oidc COLD
-  DEPS base runtime observe http tls auth
+  DEPS base runtime observe http proxy tls auth
   LIBS Boost::json ${DRUMLIN_CJOSE} ${DRUMLIN_JANSSON} OpenSSL::Crypto)

@@ -23,7 +23,7 @@
 #include "base/guarded.h"
 #include "observe/observer.h"
 #include "oidc/identity.h"
-#include "oidc/proxy.h"
+#include "proxy/proxy.h"
 #include "runtime/runtime.h"
 
 namespace drumlin::oidc {

@@ -7,10 +7,11 @@
 #include "base/hash/digest.h"
 #include "base/search.h"
 #include "base/text/text.h"
+#include "remote/abilities.h"
+#include "remote/named_servers.h"
 #include "remote/survey.h"
 #include "remote/tiers/tier_steps.h"
 #include "router/site_gate.h"
-#include "xml/element.h"
 
 namespace drumlin::remote {
 namespace {
@@ -19,40 +20,10 @@ using Kind = shard::Remote::Kind;
 using Task = store::ChangeRemote::Task;
 using ChangeOutcome = store::RemoteChange::Outcome;
 
-constexpr Duration kCheckTime = 8s;
+constexpr Duration kCheckTime = 12s;
 
 Status cannot(std::string message) {
   return {Code::kFailedPrecondition, std::move(message)};
-}
-
-std::string name_for_check(Context& c, const shard::Remote& tier) {
-  return fmt::format("{}{}/check-{:016x}", tier.prefix, c.settings.cluster_id(),
-                     c.runtime.secure_u64());
-}
-
-// Does all that the mover will do.
-Status check_tier(Context& c, const shard::Remote& tier, S3Server& server, Instant deadline) {
-  const auto send = [&](transfer::Request request) {
-    request.deadline = deadline;
-    return server.client().send(request);
-  };
-  const std::string name = name_for_check(c, tier);
-  transfer::Request put = server.request("PUT", name);
-  put.body = name;
-  if (!tier.storage_class.empty()) put.headers.set(shard::kStorageClassHeader, tier.storage_class);
-  DRUMLIN_ASSIGN(const transfer::Response stored, send(put));
-  const std::string_view version = stored.head.headers.get("x-amz-version-id");
-  const auto read = send(server.request("GET", name));
-  const Status deleted = send(server.request("DELETE", name, version)).status();
-  if (!version.empty() && version != "null")
-    return cannot(
-        "its bucket keeps versions, so a deletion would free nothing: use another bucket");
-  if (!read.ok()) return read.status().with_context("an object cannot be read at once");
-  if (read->body != name) return cannot("it returns other bytes than it was given");
-  DRUMLIN_TRY(deleted);
-  transfer::Request uploads = server.request("GET", {}, {}, "uploads=");
-  transfer::add_parameter(uploads.query, "prefix", name);
-  return send(uploads).status().with_context("uploads cannot be listed");
 }
 
 // Another server would pass the other checks, and then no address would have all bodies.
@@ -90,16 +61,35 @@ Status check_predecessor(Context& c, const TierReader& reader, const shard::Remo
   return {};
 }
 
-Status try_remote(Context& c, const shard::Remote& remote) {
-  const EntryPtr entry = Entry::of(c, remote, 1);
+// Sets the remote's abilities, and returns the warnings.
+Result<std::vector<std::string>> try_remote(Context& c, shard::Remote& remote, bool dry_run) {
+  shard::Remote unknown = remote;
+  unknown.abilities = {};
+  const EntryPtr entry = Entry::of(c, unknown, 1);
   const Instant deadline = after(c.runtime.clock(), kCheckTime);
-  Status tried = entry->publisher ? entry->publisher->check() : entry->server->probe(deadline);
-  if (tried.ok() && remote.kind == Kind::kTier)
-    tried = check_tier(c, remote, *entry->server, deadline);
-  if (tried.ok() && remote.kind == Kind::kTier)
-    tried = check_has_bodies(c, remote, *entry->server, deadline);
-  if (tried.ok()) return {};
-  return cannot(fmt::format("{} does not work: {}", remote.name, tried.message()));
+  const auto attempt = [&]() -> Result<std::vector<std::string>> {
+    if (entry->publisher || (dry_run && remote.kind == Kind::kBucket)) {
+      DRUMLIN_TRY(entry->publisher ? entry->publisher->check() : entry->server->probe(deadline));
+      if (!dry_run) DRUMLIN_TRY(store_named_servers(c, *entry));
+      return std::vector<std::string>();
+    }
+    DRUMLIN_ASSIGN(Trial trial, try_s3_server(c, unknown, *entry->server, deadline));
+    if (remote.kind == Kind::kTier)
+      DRUMLIN_TRY(check_has_bodies(c, remote, *entry->server, c.deadline()));
+    remote.abilities = std::move(trial.abilities);
+    return std::move(trial.warnings);
+  };
+  auto warnings = attempt();
+  if (warnings.ok()) return warnings;
+  return cannot(fmt::format("{} does not work: {}", remote.name, warnings.status().message()));
+}
+
+// An earlier release would ignore these, and so fail, or keep what it should delete.
+bool needs_all_nodes_upgraded(const shard::Remote& remote) {
+  return !remote.session_token.empty() || !remote.role.empty() || remote.omits_tags ||
+         remote.abilities.virtual_hosts ||
+         (remote.kind == Kind::kTier &&
+          remote.abilities.versions == shard::Abilities::Versions::kKept);
 }
 
 // `version`: the version that the stored record must have; 0 if no record may exist.
@@ -189,6 +179,7 @@ Status remove_remote(Context& c, const Entry& old) {
   }
   store::DeleteObject del{std::string(shard::kRemotesBucket), old.record.name, {}};
   del.terms.when.versions = {old.version};
+  forget_named_servers(c, old);
   DRUMLIN_ASSIGN(const auto deleted, c.ask(std::move(del)));
   if (deleted.outcome == store::Written::Outcome::kDone) return {};
   return {Code::kAborted, "the remote was changed meanwhile: try again"};
@@ -200,6 +191,9 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
     letter = letter >= 'a' && letter <= 'z' ? static_cast<char>(letter - 'a' + 'A') : letter;
   if (!remote.prefix.empty() && !remote.prefix.ends_with('/')) remote.prefix += '/';
   remote.removed = false;
+  const bool is_same_server =
+      old != nullptr && remote.urls == old->urls && remote.region == old->region;
+  remote.abilities = is_same_server ? old->abilities : shard::Abilities();
   remote.paused = old != nullptr && old->paused;
   remote.owner = old != nullptr ? old->owner : c.router.site().known().record.owner;
   if (old == nullptr) {
@@ -215,10 +209,11 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
     return cannot("the kind, bucket and prefix of a remote cannot change: add another remote");
   remote.id = old->id;
   if (remote.source_bucket.empty()) remote.source_bucket = old->source_bucket;
-  if (!remote.secret.empty() || old->secret.empty()) return {};
+  if (!remote.secret.empty() || old->secret.empty() || !remote.role.empty()) return {};
   // Or else the right to manage remotes would reveal their secrets.
   if (remote.user == old->user && remote.urls == old->urls && remote.sasl == old->sasl) {
     remote.secret = old->secret;
+    if (remote.session_token.empty()) remote.session_token = old->session_token;
   } else if (!remote.user.empty() || old->user.empty()) {
     return {Code::kInvalidArgument,
             "with another address, user or mechanism, give the secret again"};
@@ -235,10 +230,10 @@ Result<bool> share_bucket(Context& c, const shard::Remote& tier, const shard::Re
     request.deadline = deadline;
     return entry->server->client().send(request).status();
   };
-  const std::string name = name_for_check(c, tier);
+  const std::string name = name_for_trial(c, tier);
   DRUMLIN_TRY(send(tier, "PUT", name));
   const Status found = send(copies, "HEAD", name);
-  DRUMLIN_TRY(send(tier, "DELETE", name));
+  DRUMLIN_TRY(delete_object(*Entry::of(c, tier, 1), name));
   if (!found.is(Code::kNotFound)) DRUMLIN_TRY(found);
   return found.ok();
 }
@@ -274,13 +269,14 @@ Status check_apart(Context& c, const shard::Remote& remote, bool asks_servers) {
 
 bool connects_alike(const shard::Remote& one, const shard::Remote& other) {
   const auto fields = [](const shard::Remote& it) {
-    return std::tie(it.urls, it.user, it.secret, it.region, it.storage_class, it.topic, it.sasl);
+    return std::tie(it.urls, it.user, it.secret, it.session_token, it.role, it.region,
+                    it.storage_class, it.topic, it.sasl);
   };
   return fields(one) == fields(other);
 }
 
 Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::ChangeRemote& request,
-                                 const EntryPtr& old) {
+                                 const EntryPtr& old, std::vector<std::string>& warnings) {
   shard::Remote& remote = request.remote;
   if (old && request.task == Task::kCreate)
     return Status(Code::kAlreadyExists, fmt::format("the remote {} exists", remote.name));
@@ -290,8 +286,11 @@ Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::Ch
   DRUMLIN_TRY(c.router.require_level(shard::kRemotes));
   DRUMLIN_TRY(check_apart(c, remote, false));
   if (request.checks && !old) DRUMLIN_TRY(check_predecessor(c, reader, remote));
-  if (request.checks && !(old && connects_alike(remote, old->record)))
-    DRUMLIN_TRY(try_remote(c, remote));
+  if (request.checks && !(old && connects_alike(remote, old->record))) {
+    DRUMLIN_ASSIGN(warnings, try_remote(c, remote, request.dry_run));
+  }
+  if (needs_all_nodes_upgraded(remote))
+    DRUMLIN_TRY(c.router.require_level(shard::kRemoteAbilities));
   if (request.checks && !(old && old->record.urls == remote.urls))
     DRUMLIN_TRY(check_apart(c, remote, true));
   if (old) DRUMLIN_TRY(check_new_address(c, remote, old->record));
@@ -299,13 +298,23 @@ Result<ChangeOutcome> put_remote(Context& c, const TierReader& reader, store::Ch
   return old ? ChangeOutcome::kChanged : ChangeOutcome::kCreated;
 }
 
-Result<ChangeOutcome> act_on(Context& c, store::ChangeRemote& request, const Entry& old) {
+Result<ChangeOutcome> check_again(Context& c, store::ChangeRemote& request, const Entry& old,
+                                  std::vector<std::string>& warnings) {
+  // A standby must not write among the copies of its primary, and cannot change the record.
+  const bool only_looks = request.dry_run || !c.router.site().takes_writes();
+  const bool is_ours = old.record.owner == c.router.site().known().record.owner;
+  DRUMLIN_ASSIGN(warnings, try_remote(c, request.remote, only_looks || !is_ours));
+  DRUMLIN_TRY(check_apart(c, old.record, true));
+  if (only_looks || request.remote == old.record) return ChangeOutcome::kUnchanged;
+  if (const Status stored = store_record(c, request.remote, old.version); !stored.ok())
+    warnings.push_back("what it can do was not stored: " + stored.message());
+  return ChangeOutcome::kUnchanged;
+}
+
+Result<ChangeOutcome> act_on(Context& c, store::ChangeRemote& request, const Entry& old,
+                             std::vector<std::string>& warnings) {
   request.remote = old.record;
-  if (request.task == Task::kCheck) {
-    DRUMLIN_TRY(try_remote(c, old.record));
-    DRUMLIN_TRY(check_apart(c, old.record, true));
-    return ChangeOutcome::kUnchanged;
-  }
+  if (request.task == Task::kCheck) return check_again(c, request, old, warnings);
   if (request.task == Task::kRemove) DRUMLIN_TRY(check_unused(c, old.record));
   // Also without a change it is stored: its new version starts a scan.
   request.remote.paused = request.task == Task::kPause;
@@ -328,11 +337,12 @@ Result<store::RemoteChange> change_remote(Context& c, const TierReader& reader,
   const EntryPtr old = c.directory.find(request.remote.name);
   const bool puts = request.task == Task::kCreate || request.task == Task::kPut;
   if (!old && !puts) return Status(Code::kNotFound, "there is no remote of that name");
-  DRUMLIN_ASSIGN(const ChangeOutcome outcome,
-                 puts ? put_remote(c, reader, request, old) : act_on(c, request, *old));
+  std::vector<std::string> warnings;
+  DRUMLIN_ASSIGN(const ChangeOutcome outcome, puts ? put_remote(c, reader, request, old, warnings)
+                                                   : act_on(c, request, *old, warnings));
   c.directory.refresh().ignore();
-  request.remote.secret.clear();
-  return store::RemoteChange{outcome, std::move(request.remote)};
+  request.remote.clear_secrets();
+  return store::RemoteChange{outcome, std::move(request.remote), std::move(warnings)};
 }
 
 }  // namespace drumlin::remote

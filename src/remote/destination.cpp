@@ -15,11 +15,6 @@ namespace {
 
 using Mode = shard::ObjectLock::Mode;
 
-std::string id_in(const transfer::Response& answer) {
-  const std::string_view id = answer.head.headers.get("x-amz-version-id");
-  return id == transfer::kNullVersion ? "" : std::string(id);
-}
-
 std::string tags_of(const shard::ObjectAttributes& attributes) {
   shard::Pairs tags = attributes.tags;
   std::ranges::sort(tags);
@@ -110,6 +105,21 @@ shard::Event event_of(shard::Event::What what, const std::string& key,
 
 }  // namespace
 
+std::string Destination::usable(const std::string& id) const {
+  return id == transfer::kNullVersion || !can_name_versions(work_.to->record) ? "" : id;
+}
+
+Status Destination::with_remedy_for_tags(const Status& outcome) const {
+  const shard::Remote& remote = work_.to->record;
+  const bool may_be_tags = outcome.is(Code::kUnsupported) || outcome.is(Code::kInvalidArgument) ||
+                           outcome.is(Code::kPermissionDenied);
+  if (!may_be_tags || !is_refusal(outcome) ||
+      remote.abilities.tags == shard::Abilities::Answer::kYes) {
+    return outcome;
+  }
+  return {outcome.code(), outcome.message() + ". It may refuse tags. " + how_to_omit_tags(remote)};
+}
+
 Status Destination::announce(shard::Event::What what, const std::string& key,
                              const Version* version) const {
   return work_.change_doubts({{event_of(what, key, version)}});
@@ -149,6 +159,7 @@ Result<Destination::Copy> Destination::upload(const Version& version, const stor
   what.info.size = got.object.size;
   what.info.part_bytes = part_bytes_of(got);
   what.info.attributes = attributes_for(version, work_.c.now());
+  if (work_.to->record.omits_tags) what.info.attributes.erase(transfer::kTags);
   for (const auto& [name, value] : version.record.object.attributes.checksums) {
     const bool is_of_parts = value.find('-') != std::string::npos;
     if (!is_of_parts) what.checksum = {name, value};
@@ -160,12 +171,12 @@ Result<Destination::Copy> Destination::upload(const Version& version, const stor
   const auto send = [&]() -> Status {
     DRUMLIN_ASSIGN(const auto copy,
                    transfer::upload(server_.client(), what, body_of(work_, got, from)));
-    out = {copy.version == transfer::kNullVersion ? "" : copy.version, copy.etag,
-           got.object.size - from};
+    out = {usable(copy.version), copy.etag, got.object.size - from};
     return {};
   };
-  DRUMLIN_TRY(got.parts.empty() ? send()
-                                : server_.with_memory(transfer::bytes_in_memory(what), send));
+  const Status sent =
+      got.parts.empty() ? send() : server_.with_memory(transfer::bytes_in_memory(what), send);
+  DRUMLIN_TRY(what.info.attributes.contains(transfer::kTags) ? with_remedy_for_tags(sent) : sent);
   return out;
 }
 
@@ -231,14 +242,21 @@ Result<bool> Destination::has_marker(const std::string& key, const std::string& 
 Result<bool> Destination::update(const Version& version, const std::string& id, bool lock_changed) {
   using transfer::value_of;
   if (version.record.marker) return has_marker(version.key, id);
+  DRUMLIN_ASSIGN(const bool is_overwritten, ignores_id(version.key, id));
+  if (is_overwritten) return true;
   const shard::ObjectRecord& object = version.record.object;
-  const auto found = transfer::stat_object(
-      server_.client(), {work_.to->record.bucket, version.key, id}, transfer::Tags::kAlwaysAsk);
+  const bool omits_tags = work_.to->record.omits_tags;
+  const auto found =
+      transfer::stat_object(server_.client(), {work_.to->record.bucket, version.key, id},
+                            omits_tags ? transfer::Tags::kIfAnnounced : transfer::Tags::kAlwaysAsk);
   if (found.is(Code::kNotFound) || (found.ok() && found->size != object.size)) return false;
   DRUMLIN_TRY(found.status());
   const transfer::Attributes& has = found->attributes;
-  if (const std::string tags = tags_of(object.attributes); tags != value_of(has, transfer::kTags))
-    DRUMLIN_TRY(put_setting(version, id, "tagging", transfer::tagging_document(tags)));
+  if (const std::string tags = tags_of(object.attributes);
+      !omits_tags && tags != value_of(has, transfer::kTags)) {
+    DRUMLIN_TRY(with_remedy_for_tags(
+        put_setting(version, id, "tagging", transfer::tagging_document(tags))));
+  }
   const transfer::Attributes lock = lock_of(object.attributes.lock, work_.c.now());
   const bool holds = object.attributes.lock.hold;
   const bool may_release = lock_changed && object.attributes.lock.hold_was_set;
@@ -264,9 +282,20 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
   return true;
 }
 
+// A server without versions may give ids, and then apply any request to the key's current object.
+Result<bool> Destination::ignores_id(const std::string& key, const std::string& id) {
+  if (id.empty() || work_.to->record.abilities.versions == shard::Abilities::Versions::kKept)
+    return false;
+  const auto head = server_.client().send(server_.request("HEAD", key, id));
+  if (!head.ok()) return is_refusal(head.status()) ? Result<bool>(false) : head.status();
+  return !version_in(*head).empty() && version_in(*head) != id;
+}
+
 Status Destination::remove(const std::string& key, const std::vector<std::string>& ids) {
   for (const std::string& id : ids) {
     if (id.empty()) continue;
+    DRUMLIN_ASSIGN(const bool is_overwritten, ignores_id(key, id));
+    if (is_overwritten) continue;
     transfer::Request request = server_.request("DELETE", key, id);
     request.headers.set(shard::kReplicaHeader, "true");
     std::string code;
@@ -293,12 +322,13 @@ Result<std::string> Destination::hide(const std::string& key) {
   server_.client().add_request_id(request.headers);
   DRUMLIN_ASSIGN(const transfer::Response answer,
                  change(std::move(request), shard::Event::What::kDeleted));
-  return id_in(answer);
+  return usable(version_in(answer));
 }
 
 Result<std::optional<Destination::Current>> Destination::find(const std::string& key,
                                                               const std::string& id) {
-  const auto head = server_.client().send(server_.request("HEAD", key, id));
+  const auto head =
+      transfer::send_for_stored_bytes(server_.client(), server_.request("HEAD", key, id));
   const bool is_marker = !id.empty() && head.is(Code::kUnsupported);
   if (head.is(Code::kNotFound) || is_marker) return std::optional<Current>();
   DRUMLIN_TRY(head.status());
@@ -307,7 +337,8 @@ Result<std::optional<Destination::Current>> Destination::find(const std::string&
   const std::string_view status = headers.get(shard::kReplicationStatusHeader);
   const bool is_original =
       headers.has("x-drumlin-version") && !status.empty() && status != "REPLICA";
-  return std::optional(Current{id_in(*head), transfer::bare_etag(headers.get("ETag")), is_original,
+  return std::optional(Current{usable(version_in(*head)), transfer::bare_etag(headers.get("ETag")),
+                               is_original,
                                parse_unsigned(headers.get("Content-Length")).value_or(0)});
 }
 

@@ -15,6 +15,10 @@
 
 namespace drumlin::remote {
 
+inline bool can_name_versions(const shard::Remote& remote) {
+  return remote.abilities.versions != shard::Abilities::Versions::kIdsOnly;
+}
+
 class Destination {
  public:
   struct Version {
@@ -63,6 +67,9 @@ class Destination {
   Result<std::optional<Current>> find(const std::string& key, const std::string& id);
 
  private:
+  std::string usable(const std::string& id) const;
+  Status with_remedy_for_tags(const Status& outcome) const;
+  Result<bool> ignores_id(const std::string& key, const std::string& id);
   // `version`: the one that the request copies or describes, if any.
   Result<transfer::Response> change(transfer::Request request, shard::Event::What what,
                                     const Version* version = nullptr,

@@ -19,6 +19,7 @@ using Kind = shard::Remote::Kind;
 
 constexpr size_t kMaxNameBytes = 64;
 constexpr size_t kMaxTextBytes = 512;
+constexpr size_t kMaxTokenBytes = 16U << 10U;
 constexpr size_t kMaxListed = 64;
 
 Status invalid_remote(std::string message) {
@@ -30,8 +31,8 @@ bool is_plain_name(std::string_view name) {
   return !name.empty() && is_alphanumeric(name.front()) && std::ranges::all_of(name, fits);
 }
 
-bool is_one_line(const std::string& text) {
-  return text.size() <= kMaxTextBytes && valid_utf8(text) &&
+bool is_one_line(const std::string& text, size_t max_bytes) {
+  return text.size() <= max_bytes && valid_utf8(text) &&
          std::ranges::none_of(text, [](unsigned char c) { return c < ' ' || c == 0x7f; });
 }
 
@@ -39,11 +40,16 @@ Status check_s3_remote(const shard::Remote& remote) {
   if (remote.urls.size() != 1) return invalid_remote("an S3 server has one address");
   DRUMLIN_TRY(transfer::parse_url(remote.urls.front()).status());
   if (!is_plain_name(remote.bucket)) return invalid_remote("it needs the name of a bucket there");
-  if (remote.user.empty() || remote.secret.empty())
-    return invalid_remote("it needs an access key and a secret key");
+  if (remote.role.empty() && (remote.user.empty() || remote.secret.empty()))
+    return invalid_remote("it needs an access key and a secret key, or a role");
+  if (!remote.role.empty() && !(remote.user + remote.secret + remote.session_token).empty())
+    return invalid_remote("give either keys or a role");
+  if (!is_one_line(remote.session_token, kMaxTokenBytes))
+    return invalid_remote("a session token is one line of at most 16 KiB");
   if (!remote.topic.empty() || !remote.sasl.empty() || remote.plain_nats)
     return invalid_remote("topic, sasl and plain are only for brokers");
   if (remote.kind == Kind::kTier) {
+    if (remote.omits_tags) return invalid_remote("a tier gets no tags anyway");
     if (remote.name == "STANDARD") return invalid_remote("STANDARD is this cluster's own class");
     const std::string path = "/" + remote.prefix;
     for (const char* const odd : {"//", "/./", "/../"}) {
@@ -90,11 +96,12 @@ std::string key_of(const shard::Remote& remote) {
 Status check_remote(const shard::Remote& remote) {
   if (!is_plain_name(remote.name) || remote.name.size() > kMaxNameBytes)
     return invalid_remote("a name has 1 to 64 letters, digits, \"-\", \"_\" and \".\"");
-  const std::vector texts = {remote.user,         remote.secret, remote.bucket,
-                             remote.prefix,       remote.region, remote.source_bucket,
-                             remote.storage_class};
+  const std::vector texts = {remote.user,          remote.secret, remote.bucket,
+                             remote.prefix,        remote.region, remote.source_bucket,
+                             remote.storage_class, remote.role};
+  const auto fits = [](const std::string& text) { return is_one_line(text, kMaxTextBytes); };
   for (const auto* const list : {&texts, &remote.urls, &remote.tenants}) {
-    if (list->size() > kMaxListed || !std::ranges::all_of(*list, is_one_line)) {
+    if (list->size() > kMaxListed || !std::ranges::all_of(*list, fits)) {
       return invalid_remote(
           "each text is one line of at most 512 bytes, and a list has at most 64 entries");
     }
@@ -104,6 +111,8 @@ Status check_remote(const shard::Remote& remote) {
       !remote.storage_class.empty() || remote.restore_required || remote.bytes_per_s != 0) {
     return invalid_remote("a broker has no bucket, prefix, region, storage class or rate");
   }
+  if (!remote.role.empty() || !remote.session_token.empty() || remote.omits_tags)
+    return invalid_remote("role, session token and no-tags are only for S3 servers");
   if (remote.kind == Kind::kKafka ? remote.plain_nats : !remote.sasl.empty())
     return invalid_remote("sasl is only for Kafka, and plain only for NATS");
   return notify::check_broker(remote);
@@ -114,7 +123,7 @@ EntryPtr Entry::of(const Context& c, shard::Remote record, uint64_t version) {
   if (record.is_broker()) {
     out->publisher = notify::make_broker_client(c.runtime, record, c.settings.dial);
   } else {
-    out->server = std::make_unique<S3Server>(c.runtime, record, c.settings.dial);
+    out->server = std::make_unique<S3Server>(c.runtime, record, c.settings);
   }
   out->record = std::move(record);
   out->version = version;

@@ -20,8 +20,11 @@ constexpr size_t kMaxCopiesOfVersion = 16;  // that a receipt lists
 // The receipt of that very remote, or an empty one.
 CopyReceipt receipt_of(const shard::ObjectRecord& version, const shard::Remote& remote) {
   const CopyReceipt* const found = shard::receipt_for(version, remote.name);
-  return found != nullptr && found->target == remote.id ? *found
-                                                        : CopyReceipt{remote.name, remote.id};
+  if (found == nullptr || found->target != remote.id) return {remote.name, remote.id};
+  CopyReceipt out = *found;
+  // The ids may be from before the server was tried.
+  if (!can_name_versions(remote) && !out.ids.empty()) out.ids = {""};
+  return out;
 }
 
 // The ETag of an object in parts depends on their sizes.

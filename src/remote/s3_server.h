@@ -6,6 +6,7 @@
 #include <string>
 
 #include "notify/dialer.h"
+#include "remote/settings.h"
 #include "runtime/sync.h"
 #include "shard/remotes/remote.h"
 #include "transfer/client.h"
@@ -15,7 +16,7 @@ namespace drumlin::remote {
 class S3Server {
  public:
   // REQUIRES: the remote has one valid URL.
-  S3Server(Runtime& runtime, const shard::Remote& remote, const notify::DialSettings& dial);
+  S3Server(Runtime& runtime, const shard::Remote& remote, const Settings& settings);
 
   transfer::Client& client() { return client_; }
   // `version`: empty for the current one.
@@ -24,6 +25,10 @@ class S3Server {
 
   // Whether the server answers, and the keys may list the bucket. Yields.
   Status probe(Instant deadline = kNever);
+  // Aborts all uploads of a key. `code` is as for transfer::Client::send(). Yields.
+  Status abort_uploads(const std::string& key, std::string* code = nullptr);
+  // Deletes all versions and delete markers of a key. Yields.
+  Status purge(const std::string& key, Instant deadline = kNever);
   // Runs `send` when so much memory is free. That also limits the number of connections. Yields.
   Status with_memory(uint64_t bytes, const std::function<Status()>& send);
   void stop() { dialer_.stop(); }
@@ -35,6 +40,12 @@ class S3Server {
   transfer::Client client_;
   Semaphore memory_;
 };
+
+// The version id in an answer; empty if it has none.
+std::string version_in(const transfer::Response& answer);
+
+// The remedy for a destination that refuses tags.
+std::string how_to_omit_tags(const shard::Remote& remote);
 
 // Whether the failure may concern only the one object, so that waiting would not help.
 bool is_refusal(const Status& failure);

@@ -7,6 +7,7 @@
 
 #include "notify/dialer.h"
 #include "notify/targets.h"
+#include "proxy/proxy.h"
 
 namespace drumlin::remote {
 
@@ -19,7 +20,12 @@ struct Settings {
   std::string root_access_key = {};  // for the canonical ids of owners
   Duration day = 24h;                // of lifecycle rules
   Duration delete_delay = 7 * 24h;   // for which a tier keeps an object that nothing names
+  uint32_t check_days = 1;           // between two checks of a tier's objects
   std::function<std::string()> cluster_id = {};
+  Proxies proxies = {};  // for S3 servers
+  // For remotes with a role: the token service, and this node's token. Without one it is empty.
+  std::string sts_url = {};
+  std::function<Result<std::string>()> read_web_identity_token = {};
 };
 
 }  // namespace drumlin::remote

@@ -159,7 +159,7 @@ store::RemoteListing list_records(const Context& c) {
   store::RemoteListing out{{}, false};
   for (const auto& [key, entry] : c.directory.remotes()) {
     out.each.push_back({entry->record});
-    out.each.back().remote.secret.clear();
+    out.each.back().remote.clear_secrets();
   }
   return out;
 }

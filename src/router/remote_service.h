@@ -21,8 +21,9 @@ class RemoteService {
   struct ChunkRead {
     uint32_t shard = 0;
     uint32_t number = 0;
-    uint64_t ahead = 0;  // bytes that the caller wants from the chunk's start on
-    Instant deadline;
+    uint64_t ahead = 0;    // bytes that the caller wants from the chunk's start on
+    Instant deadline;      // it moves on whenever the tier sends bytes
+    bool in_part = false;  // another read may soon want the rest of the chunk
   };
   // A whole chunk, verified. kCorrupt: the tier lacks the object, or has other bytes. kUnavailable.
   // REQUIRES: `body` is stored in a tier. Yields.

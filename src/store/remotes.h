@@ -55,6 +55,7 @@ struct RemoteChange {
   enum class Outcome : uint8_t { kUnchanged, kCreated, kChanged };
   Outcome outcome = Outcome::kUnchanged;
   shard::Remote remote;
+  std::vector<std::string> warnings = {};  // of the check, each with its remedy
 };
 // The call's action must be allowed on the cluster. kNotFound, kAlreadyExists, kInvalidArgument.
 // kFailedPrecondition: it is in use, or has failed the check. kAborted: a concurrent change.

@@ -1,4 +1,4 @@
 drumlin_room(
   NAME transfer COLD
-  DEPS base runtime observe http client tls auth xml tar
+  DEPS base runtime observe http proxy client tls auth xml tar
   LIBS Boost::json fmt::fmt)

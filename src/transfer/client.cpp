@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "auth/sigv4.h"
+#include "base/backoff.h"
 #include "base/hash/digest.h"
 #include "base/text/uri.h"
-#include "client/documents.h"
-#include "tls/stream.h"
 #include "transfer/text.h"
+#include "transfer/web_identity.h"
 #include "transfer/workers.h"
 #include "xml/element.h"
 
@@ -19,161 +19,51 @@ namespace drumlin::transfer {
 namespace {
 
 constexpr size_t kMaxResponseBytes = 32 << 20;
-constexpr Duration kCompletionTime = 120s;   // at least, for CompleteMultipartUpload
-constexpr size_t kMinUploadRate = 64 << 10;  // bytes per second
+constexpr Duration kCompletionTime = 120s;  // at least, for CompleteMultipartUpload
 constexpr Duration kMaxPause = 6s;
-
-Code code_of(int status) {
-  switch (status) {
-    case 401:
-    case 403:
-      return Code::kPermissionDenied;
-    case 404:
-      return Code::kNotFound;
-    case 405:
-    case 501:
-      return Code::kUnsupported;
-    case 409:
-      return Code::kAlreadyExists;
-    case 412:
-      return Code::kFailedPrecondition;
-    case 413:
-    case 416:
-      return Code::kTooLarge;
-    case 200:  // with an error document
-    case 500:
-      return Code::kIo;
-    case 408:
-    case 429:
-    case 502:
-    case 503:
-    case 504:
-      return Code::kUnavailable;
-    case 507:
-      return Code::kNoSpace;
-    default:
-      return Code::kInvalidArgument;
-  }
-}
+constexpr Duration kMaxSharedPause = 1s;  // unless the server names a time
+constexpr int kAttemptsIfUnknown = 3;
+constexpr int kAttemptsIfThrottled = 8;
+constexpr int kMaxCorrections = 4;  // of the route or the keys, in one request
+constexpr size_t kMaxPostponed = 1000;
 
 bool succeeded(const Request& request, const Response& response) {
   if (response.head.status / 100 != 2) return false;
-  // CompleteMultipartUpload can fail after it has sent the status 200.
-  return request.method != "POST" || !parse_xml(response.body, "Error").ok();
+  // CompleteMultipartUpload and copies can fail after they have sent the status 200.
+  const bool can_fail_late = request.method == "POST" || request.headers.has("x-amz-copy-source");
+  return !can_fail_late || !parse_xml(response.body, "Error").ok();
 }
 
-// Where a redirect leads, as an endpoint for path style; empty if it does not say.
-std::string new_endpoint(const std::string& url, const Request& request, const Response& response) {
-  const std::string scheme = url.substr(0, url.find("//") + 2);
-  const std::string_view region = response.head.headers.get("x-amz-bucket-region");
-  // For some regions Amazon's <Endpoint> is the one that has just refused.
-  if (url.ends_with(".amazonaws.com") && !region.empty())
-    return fmt::format("{}s3.{}.amazonaws.com", scheme, region);
-  std::string out(response.head.headers.get("Location"));
-  if (const auto error = parse_xml(response.body, "Error"); error.ok() && out.empty())
-    out = error->get("Endpoint").empty() ? "" : scheme + error->get("Endpoint");
-  if (!out.starts_with("http://") && !out.starts_with("https://")) return {};
-  const size_t host = out.find("//") + 2;
-  out.resize(std::min(out.find_first_of("/?", host), out.size()));
-  if (!request.bucket.empty() && out.substr(host).starts_with(request.bucket + "."))
-    out.erase(host, request.bucket.size() + 1);
-  return out;
-}
+// Decides whether a request that has failed is repeated, and when.
+class Retries {
+ public:
+  Retries(const Clock& clock, Rng& jitter, Duration persistence)
+      : clock_(clock), jitter_(jitter), persistence_(persistence) {}
 
-Status redirect(const std::string& url, const Request& request, const Response& response) {
-  const std::string endpoint = new_endpoint(url, request, response);
-  const std::string_view region = response.head.headers.get("x-amz-bucket-region");
-  return {Code::kInvalidArgument,
-          fmt::format("{} answers {}, a redirect: repeat the command with the endpoint {}{}", url,
-                      response.head.status,
-                      endpoint.empty() ? "of the bucket's region" : printable(endpoint),
-                      region.empty() ? "" : " and --s3-region " + printable(region))};
-}
-
-// A 409 that only reports another request to the same key or bucket. CompleteMultipartUpload cannot
-// be repeated after it.
-bool is_transient_conflict(const Request& request, const std::string& code) {
-  return request.method != "POST" &&
-         (code == "ConditionalRequestConflict" || code == "OperationAborted");
-}
-
-Status refusal(const std::string& url, const Request& request, const Response& response) {
-  const int status = response.head.status;
-  if (status / 100 == 3) return redirect(url, request, response);
-  Code code = code_of(status);
-  std::string reason = response.body.substr(0, 300);
-  if (reason.empty()) reason = http::reason_phrase(status);
-  Reason kind = Reason::kNone;
-  if (const auto error = parse_xml(response.body, "Error"); error.ok()) {
-    // Servers answer that with 400 or 403.
-    if (error->get("Code").ends_with("QuotaExceeded")) kind = Reason::kOverQuota;
-    reason = fmt::format("{}: {}", error->get("Code"), error->get("Message"));
-    if (error->get("Code") == "RequestTimeout" ||
-        is_transient_conflict(request, error->get("Code")))
-      code = Code::kUnavailable;
-  } else if (const auto document = client::parse_error_document(response.body);
-             document && !document->message.empty()) {
-    reason = fmt::format("{}: {}", http::reason_phrase(status), document->message);
+  // Nothing: it is given up.
+  std::optional<Duration> pause_after(const Refusal& refusal, int attempts) {
+    if (!refusal.failure.is(Code::kUnavailable) && !refusal.failure.is(Code::kIo))
+      return std::nullopt;
+    if (failures_++ == 0) persists_until_ = after(clock_, persistence_);
+    if (refusal.is_throttled) ++throttled_;
+    const bool has_attempts =
+        failures_ - throttled_ < attempts && throttled_ < std::max(attempts, kAttemptsIfThrottled);
+    if (!has_attempts && clock_.now() >= persists_until_) return std::nullopt;
+    const Duration pause = backoff_.next();
+    return std::max(refusal.retry_after, jitter_.duration_between(pause / 2, pause));
   }
-  return {code, kind, fmt::format("{} answers {} {}", url, status, printable(reason))};
-}
 
-std::string s3_error_code(const Response& response) {
-  const auto error = parse_xml(response.body, "Error");
-  return error.ok() ? error->get("Code") : "";
-}
-
-// The region that a refusal asks for; empty if it names none.
-std::string wanted_region(const Response& response) {
-  if (response.head.status != 400) return {};
-  const auto error = parse_xml(response.body, "Error");
-  if (error.ok() && !error->get("Region").empty()) return error->get("Region");
-  return std::string(response.head.headers.get("x-amz-bucket-region"));
-}
-
-Result<std::unique_ptr<Stream>> connect_stream(Runtime& runtime, const Endpoint& endpoint,
-                                               const std::shared_ptr<const tls::Context>& context,
-                                               Instant deadline) {
-  auto stream = runtime.network().connect(endpoint, deadline);
-  if (!stream.ok() || !context) return stream;
-  tls::StreamOptions options;
-  options.handshake_deadline = deadline;
-  return tls::client_stream(runtime, context, endpoint.host, std::move(*stream),
-                            std::move(options));
-}
+ private:
+  const Clock& clock_;
+  Rng& jitter_;
+  const Duration persistence_;
+  Backoff backoff_{kMaxPause};
+  Instant persists_until_{};
+  int failures_ = 0;
+  int throttled_ = 0;
+};
 
 }  // namespace
-
-client::ApiClient::Connect connector(Runtime& runtime, const Remote& remote) {
-  http::Client::Connect connect = remote.connect;
-  if (!connect) {
-    connect = [&runtime, context = remote.tls](const Endpoint& to, Instant deadline) {
-      return connect_stream(runtime, to, context, deadline);
-    };
-  }
-  return
-      [&runtime, endpoint = remote.endpoint, connect]() -> Result<std::unique_ptr<http::Client>> {
-        return std::make_unique<http::Client>(runtime, endpoint, http::ClientLimits{}, connect);
-      };
-}
-
-std::string Remote::basic_credentials() const {
-  return api == Api::kS3 ? "" : credentials.access_key + ":" + credentials.secret_key;
-}
-
-Result<Url> parse_url(std::string_view text) {
-  const Status wrong(Code::kInvalidArgument,
-                     "an endpoint is http://HOST[:PORT] or https://HOST[:PORT], without "
-                     "credentials, bucket or path");
-  const bool https = text.starts_with("https://");
-  if (!https && !text.starts_with("http://")) return wrong;
-  text.remove_prefix(https ? 8 : 7);
-  if (text.ends_with('/')) text.remove_suffix(1);
-  auto endpoint = Endpoint::parse(text);
-  if (!endpoint.ok()) endpoint = Endpoint::parse(std::string(text) + (https ? ":443" : ":80"));
-  if (!endpoint.ok()) return wrong;
-  return Url{*endpoint, https};
-}
 
 void add_parameter(std::string& query, std::string_view name, std::string_view value) {
   if (value.empty()) return;
@@ -184,17 +74,11 @@ void add_parameter(std::string& query, std::string_view name, std::string_view v
 Client::Client(Runtime& runtime, Remote remote)
     : runtime_(runtime),
       remote_(std::move(remote)),
-      api_(runtime, connector(runtime, remote_), remote_.basic_credentials()),
+      connections_(runtime, remote_),
       jitter_(runtime.random().stream("transfer back-off")) {}
 
-std::string Client::host() const {
-  const std::string text = remote_.endpoint.to_string();
-  const bool default_port = remote_.endpoint.port == (remote_.is_https() ? 443 : 80);
-  return default_port ? text.substr(0, text.rfind(':')) : text;
-}
-
 std::string Client::url() const {
-  return fmt::format("{}://{}", remote_.is_https() ? "https" : "http", host());
+  return Url{remote_.endpoint, remote_.is_https()}.to_string();
 }
 
 void Client::add_request_id(http::Headers& headers) {
@@ -203,75 +87,205 @@ void Client::add_request_id(http::Headers& headers) {
   headers.set("x-drumlin-request-id", hex(std::string_view(id.data(), id.size())));
 }
 
-http::RequestHead Client::signed_head(const Request& request, std::string_view body_sha256) const {
+Route Client::route_of(const std::string& bucket) const {
+  const auto found = buckets_.find(bucket);
+  if (found != buckets_.end()) return found->second.route;
+  return {remote_.endpoint, remote_.region, remote_.virtual_hosts};
+}
+
+Client::Bucket& Client::state_of(const std::string& bucket) {
+  return buckets_.try_emplace(bucket, Bucket{route_of(bucket)}).first->second;
+}
+
+Result<Keys> Client::keys(Instant deadline) {
+  if (remote_.web_identity) return remote_.web_identity->keys(deadline);
+  return Keys{remote_.credentials, remote_.session_token};
+}
+
+http::RequestHead Client::signed_head(const Request& request, const Route& route, const Keys& keys,
+                                      std::string_view body_sha256) const {
+  const bool is_key_value = remote_.api == Remote::Api::kKeyValue;
   http::RequestHead head;
   head.method = request.method;
-  if (!is_s3()) head.target = request.bucket.empty() ? "/v1/kv" : "/v1/kv/";
-  head.target += percent_encode(request.bucket, /*keep_slash=*/false);
-  if (!request.key.empty()) head.target += '/' + percent_encode(request.key);
+  if (is_key_value) head.target = request.bucket.empty() ? "/v1/kv" : "/v1/kv/";
+  if (!route.virtual_hosts) head.target += percent_encode(request.bucket, /*keep_slash=*/false);
+  if (!request.key.empty())
+    head.target += (route.virtual_hosts ? "" : "/") + percent_encode(request.key);
   if (!request.query.empty()) head.target += '?' + request.query;
   head.headers = request.headers;
-  head.headers.set("Host", host());
-  if (!is_s3()) return head;  // api_ adds the credentials
-  if (!remote_.session_token.empty()) {
-    head.headers.set("x-amz-security-token", remote_.session_token);
-  }
+  head.headers.set("Host", Url{route.endpoint_for(request.bucket), remote_.is_https()}.host());
+  if (is_key_value)
+    head.headers.set("Authorization", "Basic " + base64_encode(remote_.basic_credentials()));
+  if (!is_s3()) return head;
+  if (!keys.session_token.empty()) head.headers.set("x-amz-security-token", keys.session_token);
   std::vector<auth::HeaderView> views;
-  for (const http::Header header : head.headers)
-    views.push_back({header.name, header.value});
-  const auth::Signed signature = auth::sign({head.method, head.target, views}, remote_.credentials,
-                                            remote_.region, runtime_.clock().wall(), body_sha256);
+  for (const http::Header header : head.headers) {
+    // The front ends of some providers rewrite it.
+    if (!http::iequals(header.name, "Accept-Encoding"))
+      views.push_back({header.name, header.value});
+  }
+  const auth::Signed signature = auth::sign({head.method, head.target, views}, keys.credentials,
+                                            route.region, runtime_.clock().wall(), body_sha256);
   head.headers.append("x-amz-date", signature.amz_date);
   head.headers.append("x-amz-content-sha256", signature.content_sha256);
   head.headers.append("Authorization", signature.authorization);
   return head;
 }
 
-Result<Response> Client::attempt(const Request& request, std::string_view body_sha256) {
-  Duration timeout = remote_.timeout + std::chrono::seconds(request.body.size() / kMinUploadRate);
-  if (request.method == "POST") timeout = std::max(timeout, kCompletionTime);
-  if (request.deadline != kNever)
-    timeout = std::min(timeout, request.deadline - runtime_.clock().now());
-  DRUMLIN_ASSIGN(auto sent, api_.send(signed_head(request, body_sha256), request.body, timeout,
-                                      kMaxResponseBytes));
-  return std::move(sent.response);
+Result<Response> Client::attempt(const Request& request, const Route& route, const Keys& keys,
+                                 std::string_view body_sha256) {
+  http::Client::Options options;
+  options.max_response_bytes = kMaxResponseBytes;
+  options.head_deadline = request.deadline;
+  options.silence = request.silence != Duration() ? request.silence : remote_.silence;
+  if (request.method == "POST" && is_s3())
+    options.silence = std::max(options.silence, kCompletionTime);
+  options.sink = request.sink;
+  return connections_.send(route.endpoint_for(request.bucket),
+                           signed_head(request, route, keys, body_sha256), request.body,
+                           std::move(options));
 }
 
-Result<Response> Client::send(const Request& request, std::string* error_code) {
+// Keys may be limited to a prefix, so it lists what the request is about.
+Result<Response> Client::list_one(const Request& request, const Route& route, const Keys& keys) {
+  Request list{"GET", request.bucket, {}, "list-type=2&max-keys=1"};
+  add_parameter(list.query, "prefix", request.key);
+  if (request.key.empty() && request.query.starts_with("list-type=")) list.query = request.query;
+  list.deadline = request.deadline;
+  return attempt(list, route, keys, hex(sha256("")));
+}
+
+// A server that knows no virtual hosts would take the key for a bucket, so only a listing is tried.
+void Client::try_virtual_hosts(const Request& request, Route route, const Keys& keys) {
+  route.virtual_hosts = true;
+  if (host_kind(route.endpoint.host) != HostKind::kName ||
+      host_kind(route.endpoint_for(request.bucket).host) != HostKind::kName) {
+    return;
+  }
+  auto answer = list_one(request, route, keys);
+  if (answer.ok() && answer->head.status == 400) {
+    route = route_after(route, remote_.is_https(), request.bucket,
+                        Refusal::of({}, "GET", *answer, runtime_.clock().wall()));
+    answer = list_one(request, route, keys);
+  }
+  Bucket& state = state_of(request.bucket);
+  if (answer.ok() && answer->head.status < 500) state.is_style_known = true;
+  if (answer.ok() && parse_xml(answer->body, "ListBucketResult").ok()) state.route = route;
+}
+
+// Fails for a redirect that is not followed.
+Status Client::learn_route(const Request& request, const Route& used, const Keys& keys,
+                           Refusal refusal) {
+  if (!is_s3() || route_of(request.bucket) != used) return {};
+  const bool https = remote_.is_https();
+  // Without a document, the answer does not name the endpoint.
+  if (refusal.is_redirect && request.method == "HEAD" && refusal.endpoint.empty()) {
+    if (const auto listed = list_one(request, used, keys); listed.ok())
+      refusal.endpoint = Refusal::of({}, "GET", *listed, runtime_.clock().wall()).endpoint;
+  }
+  const Route next = route_after(used, https, request.bucket, refusal);
+  if (next != used && may_follow(remote_.endpoint, next.endpoint)) {
+    state_of(request.bucket).route = next;
+    if (!refusal.is_redirect) remote_.region = next.region;
+    return {};
+  }
+  if (refusal.is_redirect) {
+    const std::string place =
+        next.endpoint != used.endpoint ? Url{next.endpoint, https}.to_string() : refusal.endpoint;
+    return {Code::kInvalidArgument,
+            fmt::format("{} redirects to {}. Keys follow only within its domain and protocol: give "
+                        "the endpoint of the bucket",
+                        url(), place.empty() ? "a place that it does not name" : printable(place))};
+  }
+  const bool may_be_style = refusal.failure.is(Code::kPermissionDenied) ||
+                            refusal.failure.is(Code::kInvalidArgument) ||
+                            (refusal.failure.is(Code::kNotFound) && request.key.empty() &&
+                             used.endpoint.host.starts_with(request.bucket + "."));
+  if (may_be_style && !request.bucket.empty() && !used.virtual_hosts &&
+      !state_of(request.bucket).is_style_known) {
+    try_virtual_hosts(request, used, keys);
+  }
+  return {};
+}
+
+Status Client::no_answer(const Request& request, const Route& used, const Status& why) {
+  if (why.is(Code::kTooLarge))
+    return {Code::kInvalidArgument, url() + " sends more than 32 MiB in one answer"};
+  // The redirect may have been a temporary one.
+  state_of(request.bucket).route.endpoint = remote_.endpoint;
+  return {Code::kUnavailable,
+          fmt::format("no answer from {} ({}): check that the server runs, and its address, "
+                      "protocol and certificate",
+                      Url{used.endpoint_for(request.bucket), remote_.is_https()}.to_string(),
+                      why.message())};
+}
+
+Status Client::await_turn(Instant until, Instant deadline) {
+  until = std::max(until, paused_until_);
+  if (until <= runtime_.clock().now()) return {};
+  if (until < deadline && runtime_.sleep_until(until, remote_.stopping).ok()) return {};
+  return {Code::kUnavailable, url() + " has asked for a pause"};
+}
+
+Result<Response> Client::send(const Request& given, std::string* error_code) {
   std::string body_sha256;
-  compute(runtime_, request.body.size(), [&] { body_sha256 = hex(sha256(request.body)); });
-  Backoff backoff(kMaxPause);
-  for (int attempts = 1;; ++attempts) {
+  compute(runtime_, given.body.size(), [&] { body_sha256 = hex(sha256(given.body)); });
+  Request request = given;
+  bool has_passed_bytes = false;
+  if (given.sink) {
+    request.sink = [&](const http::ResponseHead& head, std::string_view piece) {
+      has_passed_bytes = true;
+      return given.sink(head, piece);
+    };
+  }
+  Retries retries(runtime_.clock(), jitter_, request.persistence);
+  DRUMLIN_TRY(await_turn({}, request.deadline));
+  for (int corrections = 0;;) {
+    DRUMLIN_ASSIGN(const Keys keys, this->keys(request.deadline));
     if (request.guard) DRUMLIN_TRY(request.guard());
-    const std::string region = remote_.region;
-    auto response = attempt(request, body_sha256);
-    Status failure;
+    const Route route = route_of(request.bucket);
+    auto response = attempt(request, route, keys, body_sha256);
+    Refusal refusal;
     if (response.ok()) {
       server_ = response->head.headers.get("Server");
-      if (succeeded(request, *response)) return response;
-      failure = refusal(url(), request, *response);
-      if (error_code != nullptr) *error_code = s3_error_code(*response);
-      if (const std::string wanted = wanted_region(*response);
-          !wanted.empty() && wanted != region) {
-        remote_.region = wanted;
-      } else if (!failure.is(Code::kUnavailable) && !failure.is(Code::kIo)) {
-        return failure;
+      if (succeeded(request, *response)) {
+        state_of(request.bucket).is_style_known = true;
+        return response;
       }
-    } else if (response.is(Code::kTooLarge)) {
-      return Status(Code::kInvalidArgument, url() + " sends more than 32 MiB in one answer");
+      refusal = Refusal::of(url(), request.method, *response, runtime_.clock().wall());
+      if (error_code != nullptr) *error_code = refusal.code;
+      DRUMLIN_TRY(learn_route(request, route, keys, refusal));
+      const bool renews = remote_.web_identity && refusal.code == "ExpiredToken";
+      if (renews) remote_.web_identity->discard(keys);
+      if ((renews || route_of(request.bucket) != route) && corrections++ < kMaxCorrections)
+        continue;
     } else {
-      failure = {Code::kUnavailable,
-                 fmt::format("no answer from {} ({}): check that the server runs, and its address, "
-                             "protocol and certificate{}",
-                             url(), response.status().message(),
-                             api_.has_answered() || remote_.if_unreachable.empty()
-                                 ? ""
-                                 : ". " + remote_.if_unreachable)};
+      refusal.failure = no_answer(request, route, response.status());
     }
-    if (attempts >= remote_.attempts || (!api_.has_answered() && attempts >= 3)) return failure;
-    const Duration pause = backoff.next();
-    if (after(runtime_.clock(), pause) >= request.deadline) return failure;
-    DRUMLIN_TRY(runtime_.sleep_for(jitter_.duration_between(pause / 2, pause)));
+    const int attempts = connections_.has_answered()
+                             ? remote_.attempts
+                             : std::min(remote_.attempts, kAttemptsIfUnknown);
+    const std::optional<Duration> pause = retries.pause_after(refusal, attempts);
+    if (!pause || has_passed_bytes) return refusal.failure;
+    if (refusal.is_throttled) {
+      const Duration shared = std::max(refusal.retry_after, std::min(*pause, kMaxSharedPause));
+      paused_until_ = std::max(paused_until_, after(runtime_.clock(), shared));
+    }
+    if (!await_turn(after(runtime_.clock(), *pause), request.deadline).ok()) return refusal.failure;
+  }
+}
+
+void Client::postpone(Request request) {
+  DRUMLIN_CHECK(request.body.empty());
+  if (postponed_.size() == kMaxPostponed) postponed_.pop_front();
+  postponed_.push_back(std::move(request));
+}
+
+void Client::send_postponed() {
+  while (!postponed_.empty()) {
+    Request request = std::move(postponed_.front());
+    postponed_.pop_front();
+    if (is_outage(send(request).status())) return postpone(std::move(request));
   }
 }
 
@@ -287,24 +301,18 @@ Status Client::ensure_bucket(const std::string& bucket, const std::string& query
   const auto found = send(probe);
   if (!found.is(Code::kNotFound)) return found.status();
   std::string body;
-  if (is_s3() && remote_.region != "us-east-1") {
-    body = xml_element("CreateBucketConfiguration", xml_text("LocationConstraint", remote_.region));
-  }
+  if (const std::string region = route_of(bucket).region; is_s3() && region != "us-east-1")
+    body = xml_element("CreateBucketConfiguration", xml_text("LocationConstraint", region));
   const auto created = send({"PUT", bucket, "", query, {}, body});
   return created.is(Code::kAlreadyExists) && send(probe).ok() ? Status() : created.status();
 }
 
 Result<std::unique_ptr<Stream>> Client::open_stream(const Request& request) {
   DRUMLIN_CHECK(is_s3());
-  const Instant deadline = after(runtime_.clock(), http::ClientLimits{}.connect_timeout);
-  DRUMLIN_ASSIGN(std::unique_ptr<Stream> stream,
-                 connect_stream(runtime_, remote_.endpoint, remote_.tls, deadline));
-  const http::RequestHead head = signed_head(request, hex(sha256("")));
-  std::string text = fmt::format("{} {} HTTP/1.1\r\n", head.method, head.target);
-  http::append_headers(text, head.headers);
-  stream->set_write_deadline(deadline);
-  DRUMLIN_TRY(stream->write_all(text + "\r\n"));
-  return stream;
+  DRUMLIN_ASSIGN(const Keys keys, this->keys(request.deadline));
+  const Route route = route_of(request.bucket);
+  return connections_.open(route.endpoint_for(request.bucket),
+                           signed_head(request, route, keys, hex(sha256(""))));
 }
 
 }  // namespace drumlin::transfer

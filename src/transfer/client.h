@@ -1,12 +1,14 @@
-// Client: authenticated requests to one S3 endpoint (path style, Signature Version 4), or to
-// Drumlin's key-value API. Any number of fibers may use it at once; each request takes a connection
-// from a pool. Objects and listings are built on it: download.h, upload.h, listing.h.
+// Client: authenticated requests to an S3 server (Signature Version 4), or to Drumlin's key-value
+// API. Any number of fibers may use it at once; each request takes a connection from a pool.
+// Objects and listings are built on it: download.h, upload.h, listing.h.
 //
-// A request is repeated with exponential back-off after network errors and after 408, 429, 500, 502
-// to 504, and a 409 that reports a concurrent request, so a write can be applied twice unless it
-// has a request id (add_request_id).
+// An attempt fails when its bytes stop moving, however long it has taken. A request is repeated
+// with exponential back-off after network errors and after 408, 429, 500, 502 to 504, and a 409
+// that reports a concurrent request, so a write can be applied twice unless it has a request id
+// (add_request_id). When the server asks for fewer requests, all fibers pause.
 //
-// Redirects are not followed: keys go only to the endpoint that the user has named.
+// Each bucket has a route (route.h), which follows the server's answers: to another region, to
+// another endpoint in the same domain, and from paths to virtual hosts.
 //
 // Error messages name the endpoint and quote the server. Codes:
 //   kNotFound 404    kPermissionDenied 401, 403    kAlreadyExists 409    kFailedPrecondition 412
@@ -15,50 +17,23 @@
 //   kUnavailable  no usable answer in the last attempt; a write may have been applied
 #pragma once
 
+#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 
-#include "auth/credentials.h"
-#include "client/api_client.h"
-#include "runtime/runtime.h"
-#include "tls/context.h"
+#include "transfer/connections.h"
+#include "transfer/remote.h"
+#include "transfer/route.h"
 
 namespace drumlin::transfer {
 
-struct Remote {
-  enum class Api : unsigned char { kS3, kKeyValue };
-  Api api = Api::kS3;
-  Endpoint endpoint;
-  std::shared_ptr<const tls::Context> tls;  // null: plain HTTP
+struct Keys {
   auth::Credentials credentials;
-  std::string session_token;         // of temporary credentials
-  std::string region = "us-east-1";  // replaced if the server names another one
-  // Per request; 12 take about half a minute. At most 3 until the server has answered once, so that
-  // a wrong address fails quickly.
-  int attempts = 12;
-  std::string if_unreachable;  // a likely cause, for the message if it has never answered
-  Duration timeout = 120s;     // of an attempt, plus a second for each 64 KiB that it sends
-  // If set, it makes the connections, and `connects_with_tls` replaces `tls`.
-  http::Client::Connect connect;
-  bool connects_with_tls = false;
-
-  bool is_https() const { return connect ? connects_with_tls : tls != nullptr; }
-
-  // For client::ApiClient. Empty for S3, whose requests are signed instead.
-  std::string basic_credentials() const;
+  std::string session_token;
 };
-
-// Creates connections to remote.endpoint, with TLS if `remote` has a context.
-client::ApiClient::Connect connector(Runtime& runtime, const Remote& remote);
-
-struct Url {
-  Endpoint endpoint;
-  bool https = false;
-};
-// "http://host[:port]" or "https://host[:port]". kInvalidArgument otherwise.
-Result<Url> parse_url(std::string_view text);
 
 struct Request {
   std::string method = "GET";
@@ -67,10 +42,19 @@ struct Request {
   std::string query = {};   // encoded, without '?': see add_parameter()
   http::Headers headers = {};
   std::string_view body = {};
-  Instant deadline = kNever;           // of all attempts
+  Instant deadline = kNever;           // by which an answer must have begun, over all attempts
   std::function<Status()> guard = {};  // called before each attempt; an error ends the request
+  Duration silence{};                  // if not 0, it replaces Remote::silence
+  // It is repeated for at least so long after its first failure. For a request that much work
+  // depends on, such as the last part of an upload.
+  Duration persistence{};
+  // As in http::Client::Options. The request is not repeated once this has got bytes.
+  std::function<Status(const http::ResponseHead& head, std::string_view piece)> sink = {};
 };
 using Response = http::Client::Response;
+
+// For Request::persistence.
+inline constexpr Duration kUploadPersistence = 20s;
 
 // Appends name=value to `query`, unless the value is empty.
 void add_parameter(std::string& query, std::string_view name, std::string_view value);
@@ -101,6 +85,13 @@ class Client {
   // Makes Drumlin apply a PUT or DELETE of an object only once. Other servers ignore the header.
   void add_request_id(http::Headers& headers);
 
+  // Keeps a request that cleans up and has failed, such as the abort of an upload, for
+  // send_postponed(). The oldest of too many is dropped. REQUIRES: it has no body.
+  void postpone(Request request);
+  // Ends at the first outage. Yields.
+  void send_postponed();
+
+  Route route_of(const std::string& bucket) const;
   Runtime& runtime() const { return runtime_; }
   bool is_s3() const { return remote_.api == Remote::Api::kS3; }
   std::string url() const;
@@ -108,15 +99,30 @@ class Client {
   const std::string& server() const { return server_; }
 
  private:
-  std::string host() const;
-  http::RequestHead signed_head(const Request& request, std::string_view body_sha256) const;
-  Result<Response> attempt(const Request& request, std::string_view body_sha256);
+  struct Bucket {
+    Route route;
+    bool is_style_known = false;  // paths have worked, or virtual hosts were tried
+  };
+  Bucket& state_of(const std::string& bucket);
+  Result<Keys> keys(Instant deadline);
+  Status await_turn(Instant until, Instant deadline);
+  http::RequestHead signed_head(const Request& request, const Route& route, const Keys& keys,
+                                std::string_view body_sha256) const;
+  Result<Response> attempt(const Request& request, const Route& route, const Keys& keys,
+                           std::string_view body_sha256);
+  Result<Response> list_one(const Request& request, const Route& route, const Keys& keys);
+  Status learn_route(const Request& request, const Route& used, const Keys& keys, Refusal refusal);
+  void try_virtual_hosts(const Request& request, Route route, const Keys& keys);
+  Status no_answer(const Request& request, const Route& used, const Status& why);
 
   Runtime& runtime_;
   Remote remote_;
-  client::ApiClient api_;
+  Connections connections_;
   Rng jitter_;
   std::string server_;
+  std::map<std::string, Bucket> buckets_;
+  Instant paused_until_{};  // by the server's wish
+  std::deque<Request> postponed_;
 };
 
 }  // namespace drumlin::transfer

@@ -53,7 +53,7 @@ Result<std::string> read_range(Client& client, const ObjectName& name, const Obj
   Request request = request_for("GET", name);
   request.headers.set("Range", fmt::format("bytes={}-{}", offset, offset + kRangeBytes - 1));
   request.headers.set("If-Match", '"' + info.etag + '"');
-  auto response = client.send(request);
+  auto response = send_for_stored_bytes(client, request);
   if (response.is(Code::kFailedPrecondition) || response.is(Code::kTooLarge) ||
       (response.ok() && bare_etag(response->head.headers.get("ETag")) != info.etag)) {
     return Status(Code::kFailedPrecondition, "it was replaced while it was read");
@@ -87,8 +87,19 @@ Result<std::string> sha256_of(Runtime& runtime, const Body& body) {
   }
 }
 
+// Some servers decompress an object with Content-Encoding: gzip unless the client accepts that.
+// Others compress a plain one if it does, and show that by a weak ETag (RFC 9110, 8.8.1).
+Result<Response> send_for_stored_bytes(Client& client, Request request) {
+  if (!client.is_s3()) return client.send(request);
+  request.headers.set("Accept-Encoding", "gzip");
+  auto response = client.send(request);
+  if (!response.ok() || !response->head.headers.get("ETag").starts_with("W/")) return response;
+  request.headers.set("Accept-Encoding", "identity");
+  return client.send(request);
+}
+
 Result<ObjectInfo> stat_object(Client& client, const ObjectName& name, Tags tags) {
-  DRUMLIN_ASSIGN(const Response response, client.send(request_for("HEAD", name)));
+  DRUMLIN_ASSIGN(const Response response, send_for_stored_bytes(client, request_for("HEAD", name)));
   DRUMLIN_ASSIGN(ObjectInfo info, describe(client, name, response.head.headers, tags));
   info.size = response.head.content_length.value_or(0);
   return info;
@@ -97,7 +108,7 @@ Result<ObjectInfo> stat_object(Client& client, const ObjectName& name, Tags tags
 Result<Download> download(Client& client, const ObjectName& name) {
   Request request = request_for("GET", name);
   if (client.is_s3()) request.headers.set("Range", fmt::format("bytes=0-{}", kRangeBytes - 1));
-  auto first = client.send(request);
+  auto first = send_for_stored_bytes(client, request);
   if (first.is(Code::kTooLarge)) first = client.send(request_for("GET", name));  // it is empty
   DRUMLIN_TRY(first.status());
   const http::Headers& headers = first->head.headers;
@@ -109,7 +120,7 @@ Result<Download> download(Client& client, const ObjectName& name) {
   }
   if (info.etag.find('-') != std::string::npos) {
     // Optional: without the size of the parts, a copy only gets another ETag.
-    const auto part = client.send(request_for("HEAD", name, "partNumber=1"));
+    const auto part = send_for_stored_bytes(client, request_for("HEAD", name, "partNumber=1"));
     if (part.ok()) info.part_bytes = part->head.content_length.value_or(0);
   }
   Body body = [&client, name, info, piece = std::move(first->body),

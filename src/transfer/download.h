@@ -33,6 +33,10 @@ struct ObjectInfo {
   Attributes attributes;    // with tags
 };
 
+// Sends a GET or HEAD of an object so that the answer is about its stored bytes, also at servers
+// that decompress or compress objects on the way.
+Result<Response> send_for_stored_bytes(Client& client, Request request);
+
 // Tags take a second request. Drumlin announces them in a header; other servers may not.
 enum class Tags : unsigned char { kIfAnnounced, kAlwaysAsk };
 Result<ObjectInfo> stat_object(Client& client, const ObjectName& name,

@@ -184,13 +184,22 @@ Result<Uploaded> send_parts(Client& client, const Upload& what, PartReader& part
     const std::string number = std::to_string(++count);
     Request request{"PUT", what.bucket, what.key, query + "&partNumber=" + number, {}, part};
     request.headers.set("Content-MD5", base64_encode(digest));
+    request.persistence = kUploadPersistence;
     DRUMLIN_ASSIGN(const Response response, client.send(request));
     list += listed_part(count, response.head.headers.get("ETag"));
     digests += digest;
   }
   const std::string document = xml_element("CompleteMultipartUpload", list);
   Request complete{"POST", what.bucket, what.key, query, {}, document};
+  complete.persistence = kUploadPersistence;
   return commit(client, what, complete, fmt::format("{}-{}", hex(md5(digests)), count));
+}
+
+Request abort_request(const ObjectName& name, const std::string& upload_id) {
+  DRUMLIN_CHECK(!upload_id.empty(), "the request would delete the object");
+  Request request{"DELETE", name.bucket, name.key};
+  add_parameter(request.query, "uploadId", upload_id);
+  return request;
 }
 
 }  // namespace
@@ -231,22 +240,23 @@ Result<Uploaded> upload(Client& client, const Upload& what, const Body& body) {
   if (!client.is_s3()) return Status(Code::kTooLarge, "too large for a namespace: use a bucket");
   request.method = "POST";
   request.query = "uploads=";
+  client.send_postponed();
   DRUMLIN_ASSIGN(const Response response, client.send(request));
   DRUMLIN_ASSIGN(const XmlElement created,
                  parse_xml(response.body, "InitiateMultipartUploadResult"));
   const std::string upload_id = created.get("UploadId");
   if (upload_id.empty()) return Status(Code::kCorrupt, "the server's answer has no UploadId");
   auto result = send_parts(client, what, parts, upload_id);
-  // The first error is the one to report.
-  if (!result.ok()) abort_upload(client, {what.bucket, what.key}, upload_id).ignore();
+  if (result.ok()) return result;
+  const ObjectName name{what.bucket, what.key};
+  const Status aborted = abort_upload(client, name, upload_id);
+  // Its parts would stay, and be charged for.
+  if (is_outage(aborted) || aborted.is(Code::kIo)) client.postpone(abort_request(name, upload_id));
   return result;
 }
 
 Status abort_upload(Client& client, const ObjectName& name, const std::string& upload_id) {
-  DRUMLIN_CHECK(!upload_id.empty(), "the request would delete the object");
-  Request request{"DELETE", name.bucket, name.key};
-  add_parameter(request.query, "uploadId", upload_id);
-  const auto response = client.send(request);
+  const auto response = client.send(abort_request(name, upload_id));
   return response.is(Code::kNotFound) ? Status() : response.status();
 }
 

@@ -1,7 +1,8 @@
 // Writes an object of any size, or a value of the key-value API, from a stream.
 //
 // Objects above 64 MiB, and those with info.part_bytes, are sent as multipart uploads, one part at
-// a time. One part is in memory: at most 64 MiB, or 1/10,000 of the object if that is more.
+// a time. One part is in memory: at most 64 MiB, or 1/10,000 of the object if that is more. A
+// part that fails is repeated. An upload that fails is aborted, at the latest before the next one.
 #pragma once
 
 #include <functional>

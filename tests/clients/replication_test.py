@@ -401,7 +401,7 @@ class ToDrumlin(WithReplication):
         self.assertIn("NoSuchBucket", self.add("remote", "typo", self.other, "copys", code=1))
         self.assertIn("cannot share", self.add("tier", "COLD", self.other, "copies/cold", "--no-check", code=1))
         self.assertIn("is no tier", self.drumlin("admin", "tier", "pause", "far", code=1))
-        self.assertIn("no write was tried", self.drumlin("admin", "remote", "check", "far"))
+        self.assertIn("takes writes", self.drumlin("admin", "remote", "check", "far"))
         self.assertIn("exists", self.add("remote", "far", self.other, "copies", code=1))
 
     def test_a_rule_needs_the_right_to_read_what_it_copies(self) -> None:

@@ -159,6 +159,16 @@ class Objects(WithTiers):
             self.s3.put_object_legal_hold(Bucket="kept", Key="k", VersionId=version, LegalHold={"Status": "OFF"})
         self.await_empty_tier()
 
+    def test_a_bucket_with_versions_is_left_empty(self) -> None:
+        versioned_bucket(self.theirs, "versions")
+        self.start(settings=SETTINGS)
+        self.add("tier", "COLD", self.minio, "versions")
+        self.s3.create_bucket(Bucket="data")
+        self.move("k")
+        self.s3.delete_object(Bucket="data", Key="k")
+        wait_for("nothing is left",
+                 lambda: not {"Versions", "DeleteMarkers"} & set(self.theirs.list_object_versions(Bucket="versions")))
+
     def test_restore(self) -> None:
         self.start_with_tier("--restore-required")
         self.s3.put_object(Bucket="data", Key="small")
@@ -196,8 +206,7 @@ class Objects(WithTiers):
         mc.alias("d", self.world.nodes[0].s3, keys["access_key"], keys["secret_key"])
         login = ("--access-key", ROOT_USER, "--secret-key", ROOT_PASSWORD)
         add = ("ilm", "tier", "add", "minio", "d", "COLD", "--endpoint", self.minio.url, *login, "--bucket")
-        versioned_bucket(self.theirs, "versions")
-        self.assertIn("keeps versions", mc.run(*add, "versions").stderr)
+        self.assertIn("NoSuchBucket", mc.run(*add, "missing").stderr)
         mc.json(*add, "cold", "--prefix", "mc/")
         self.assertIn("COLD", mc.run("ilm", "tier", "ls", "d").stdout)
         mc.json("ilm", "tier", "check", "d", "COLD")

@@ -166,6 +166,11 @@ class Archives(TransferTest):
                              {"in/" + deep: b"deep", "in/file": b"file", "in/hard": b"file"})
         self.at_target("import", stdin=archives[0], code=1, says="--into BUCKET")
         self.at_target("import", stdin=b"\x1f\x8b\x08", code=1, says="gzip -dc")
+        self.at_target("import", stdin=b"PK\x03\x04", code=1, says="a ZIP file")
+        rows = [{"key": "color", "value": "blue"}]
+        for text, cause in ((json.dumps(rows), "a JSON array"), (json.dumps(rows, indent=2), "a JSON array"),
+                            (json.dumps(rows[0], indent=2), "continues on the next line")):
+            self.at_target("import", "--into", "rows", "--kv", stdin=text.encode(), code=1, says=cause)
 
     def test_the_last_member_of_a_name_counts(self) -> None:
         with tarfile.open(fileobj=(written := io.BytesIO()), mode="w") as tar:
@@ -472,8 +477,8 @@ class FromS3(TransferTest):
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{closed.getsockname()[1]}"
-            with unittest.mock.patch.dict(os.environ, {"HTTPS_PROXY": "http://" + address}):
-                self.at_target("import", "--from-s3", "https://" + address, code=1, says="HTTPS_PROXY is set")
+            with unittest.mock.patch.dict(os.environ, {"https_proxy": "socks5://" + address}):
+                self.at_target("import", "--from-s3", "https://" + address, code=1, says="the proxy is not used")
 
     def test_bad_input(self) -> None:
         self.at_target("import", "--from-s3", "127.0.0.1", code=1, says="http://HOST")

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "oidc/locations.h"
-#include "oidc/proxy.h"
+#include "proxy/proxy.h"
 
 namespace drumlin::oidc {
 namespace {

@@ -89,19 +89,65 @@ TEST_F(S3Client, repeats_a_write_that_met_a_concurrent_one) {
   EXPECT_EQ(requests.size(), 4u);
 }
 
-TEST_F(S3Client, a_redirect_names_the_endpoint_to_use) {
-  play({{301,
-         "<Error><Endpoint>b.north.example</Endpoint></Error>",
-         {{"x-amz-bucket-region", "north"}}},
-        {307, "", {{"Location", "https://other.example:9000/b?list-type=2"}}},
+TEST_F(S3Client, a_redirect_to_another_domain_or_protocol_is_reported) {
+  play({{301, "<Error><Endpoint>b.north.example</Endpoint></Error>"},
+        {307, "", {{"Location", "https://10.0.0.1/b"}}},
         {301}},
        [](Client& client) {
-         for (const char* remedy : {"http://north.example and --s3-region north",
-                                    "https://other.example:9000", "of the bucket's region"}) {
+         for (const char* place : {"http://north.example", "https://10.0.0.1/b", "a place that"}) {
            const std::string message = client.send({"GET", "b"}).status().message();
-           EXPECT_TRUE(message.ends_with(std::string("with the endpoint ") + remedy)) << message;
+           EXPECT_NE(message.find(std::string("redirects to ") + place), std::string::npos)
+               << message;
          }
        });
+  EXPECT_EQ(requests.size(), 3U);
+}
+
+TEST(S3Route, a_redirect_leads_to_the_endpoint_of_the_region) {
+  const auto host_after = [](const std::string& host, const std::string& named) {
+    const Refusal moved{{}, {}, "eu-west-1", named, /*is_redirect=*/true};
+    return route_after({{host, 443}, "us-east-1"}, /*https=*/true, "b", moved).endpoint.host;
+  };
+  for (const char* const named : {"", "b.s3.cloud.test", "b.s3.eu-west-1.cloud.test"})
+    EXPECT_EQ(host_after("s3.cloud.test", named), "s3.eu-west-1.cloud.test") << named;
+  EXPECT_EQ(host_after("s3.us-east-2.cloud.test", ""), "s3.eu-west-1.cloud.test");
+  EXPECT_EQ(host_after("10.0.0.1", ""), "10.0.0.1");
+}
+
+TEST(S3Route, keys_follow_only_within_the_domain) {
+  EXPECT_TRUE(may_follow({"s3.cloud.test", 443}, {"S3.eu-west-1.Cloud.test", 443}));
+  EXPECT_TRUE(may_follow({"10.0.0.1", 80}, {"10.0.0.1", 81}));
+  EXPECT_FALSE(may_follow({"10.0.0.1", 80}, {"11.0.0.1", 80}));
+  EXPECT_FALSE(may_follow({"s3.cloud.test", 443}, {"s3.othercloud.test", 443}));
+  EXPECT_FALSE(may_follow({"s3.cn-1.cloud.com.cn", 443}, {"s3.other.com.cn", 443}));
+  EXPECT_FALSE(may_follow({"minio", 80}, {"other.minio", 80}));
+}
+
+TEST_F(S3Client, waits_as_long_as_the_server_asks_and_does_not_count_those_attempts) {
+  const Answer slow{503, "<Error><Code>SlowDown</Code></Error>", {{"Retry-After", "20"}}};
+  play({slow, slow, slow, slow, slow, {200}}, [](Client& client) {
+    const Instant began = client.runtime().clock().now();
+    EXPECT_TRUE(client.send({}).ok());
+    EXPECT_GE(client.runtime().clock().now() - began, 100s);
+  });
+}
+
+TEST_F(S3Client, an_abort_that_has_failed_is_sent_before_the_next_upload) {
+  play({{200, kUploadCreated}, {403}, {503}, {503}, {503}, {503}, {204}, {403}},
+       [](Client& client) {
+         for (int turn = 0; turn < 2; ++turn)
+           EXPECT_FALSE(upload(client, three_bytes(3), body_of("abc")).ok());
+       });
+  ASSERT_EQ(requests.size(), 8U);
+  EXPECT_EQ(requests[6].method + " " + requests[6].target, "DELETE /b/k?uploadId=u");
+}
+
+TEST_F(S3Client, asks_again_for_an_object_that_was_compressed_on_the_way) {
+  play({{200, "packed", {{"ETag", "W/\"e\""}}}, {200, "plain", {{"ETag", "\"e\""}}}},
+       [](Client& client) {
+         EXPECT_EQ(read_all(download(client, {"b", "k"})->body).value(), "plain");
+       });
+  EXPECT_EQ(requests.back().headers.get("Accept-Encoding"), "identity");
 }
 
 TEST_F(S3Client, a_kms_key_is_replaced_only_if_the_error_code_refuses_it) {

@@ -26,8 +26,21 @@ MockS3::Reply read_version(const MockS3::Request& request, const MockS3::Version
   const uint64_t begin = parse_unsigned(first).value();
   if (begin >= out.body.size()) return MockS3::Reply::error(416, "InvalidRange");
   out.body = out.body.substr(begin, parse_unsigned(last).value() + 1 - begin);
+  out.headers += fmt::format("Content-Range: bytes {}-{}/{}\r\n", begin,
+                             begin + out.body.size() - 1, version.bytes.size());
   out.status = 206;
   return out;
+}
+
+std::string parameter(const MockS3::Request& request, const std::string& name) {
+  const auto found = request.query.find(name);
+  return found == request.query.end() ? "" : found->second;
+}
+
+std::string listed(std::string_view element, const std::string& key, const MockS3::Version& version,
+                   const std::string& more = {}) {
+  return xml_element(element, xml_text("Key", key) + xml_text("ETag", version.etag) +
+                                  xml_text("Size", std::to_string(version.bytes.size())) + more);
 }
 
 }  // namespace
@@ -49,12 +62,43 @@ MockS3::Reply MockS3::Reply::error(int status, std::string_view code) {
 }
 
 bool MockS3::has_uploads(std::string_view bucket) const {
-  return std::ranges::any_of(uploads_,
-                             [&](const auto& each) { return each.second.bucket == bucket; });
+  return std::ranges::any_of(uploads_, [&](const auto& each) {
+    return each.second.bucket == bucket && !is_of_trial(each.second.key);
+  });
 }
 
-MockS3::Reply MockS3::list(const Request& request) const {
-  if (!request.query.contains("uploads")) return {200, xml_element("ListBucketResult", "")};
+// The versions of a key come on one page. A continuation token is the last key.
+MockS3::Reply MockS3::list(const Bucket& bucket, const Request& request) const {
+  if (request.query.contains("uploads")) return list_uploads(request);
+  const bool of_versions = request.query.contains("versions");
+  if (of_versions && versions_of(bucket) != S3Versions::kKept)
+    return Reply::error(501, "NotImplemented");
+  const std::string prefix = parameter(request, "prefix");
+  const std::string after =
+      std::max(parameter(request, "start-after"), parameter(request, "continuation-token"));
+  std::string found;
+  std::string last;
+  size_t count = 0;
+  for (auto each = bucket.lower_bound(std::max(prefix, after));
+       each != bucket.end() && each->first.starts_with(prefix); ++each) {
+    const auto& [key, versions] = *each;
+    if (key == after || (!of_versions && versions.back().etag.empty())) continue;
+    if (!of_versions && count++ == habits.listed_keys) {
+      found += xml_text("IsTruncated", "true") + xml_text("NextContinuationToken", last);
+      break;
+    }
+    last = key;
+    if (!of_versions) found += listed("Contents", key, versions.back());
+    for (auto it = versions.rbegin(); of_versions && it != versions.rend(); ++it) {
+      found += listed(it->etag.empty() ? "DeleteMarker" : "Version", key, *it,
+                      xml_text("VersionId", it->id) +
+                          xml_text("IsLatest", it == versions.rbegin() ? "true" : "false"));
+    }
+  }
+  return {200, xml_element(of_versions ? "ListVersionsResult" : "ListBucketResult", found)};
+}
+
+MockS3::Reply MockS3::list_uploads(const Request& request) const {
   std::string found;
   for (const auto& [id, upload] : uploads_) {
     if (upload.key.starts_with(request.query.at("prefix")))
@@ -64,19 +108,18 @@ MockS3::Reply MockS3::list(const Request& request) const {
 }
 
 MockS3::Reply MockS3::add(Bucket& bucket, const std::string& key, Version version) {
-  if (&bucket == &copies) {
-    version.id = fmt::format("v{}", ++names_);
-    ever_copied.insert(version.bytes);
-  } else {
-    bucket.erase(key);
-  }
+  if (versions_of(bucket) != S3Versions::kNone) version.id = fmt::format("v{}", ++names_);
+  if (versions_of(bucket) != S3Versions::kKept) bucket.erase(key);
+  if (&bucket == &copies) ever_copied.insert(version.bytes);
+  if (&bucket == &tier && habits.hides_md5 && !version.etag.empty())
+    version.etag = hex(md5(std::to_string(++names_)));
   bucket[key].push_back(version);
   return {200, "", fmt::format("ETag: \"{}\"\r\n{}", version.etag, version_line(version))};
 }
 
 MockS3::Reply MockS3::remove(Bucket& bucket, const Request& request) {
   const auto id = request.query.find("versionId");
-  if (id == request.query.end() && &bucket == &copies)
+  if (id == request.query.end() && versions_of(bucket) == S3Versions::kKept)
     return {204, "", add(bucket, request.key, {}).headers};
   std::erase_if(bucket[request.key], [&](const Version& each) {
     return id == request.query.end() || each.id == id->second;
@@ -102,14 +145,27 @@ MockS3::Reply MockS3::change_upload(Bucket& bucket, const Request& request) {
   }
   whole.etag = fmt::format("{}-{}", hex(md5(digests)), upload.parts.size());
   Reply out = add(bucket, upload.key, whole);
-  out.body = xml_element("CompleteMultipartUploadResult", xml_text("ETag", whole.etag));
+  out.body = xml_element("CompleteMultipartUploadResult",
+                         xml_text("ETag", bucket[upload.key].back().etag));
   return out;
 }
 
 MockS3::Reply MockS3::apply(const Request& request) {
   Bucket& bucket = request.bucket == kCopiesBucket ? copies : tier;
+  if (request.key.empty()) return list(bucket, request);
+  if (habits.verifies_md5 && request.headers.has("Content-MD5") &&
+      request.headers.get("Content-MD5") != base64_encode(as_view(md5(request.body)))) {
+    return Reply::error(400, "BadDigest");
+  }
+  if (!request.query.contains("versionId")) return apply_to_object(bucket, request);
+  if (versions_of(bucket) == S3Versions::kRefusedIds) return Reply::error(501, "NotImplemented");
+  Request understood = request;
+  if (versions_of(bucket) != S3Versions::kKept) understood.query.erase("versionId");
+  return apply_to_object(bucket, understood);
+}
+
+MockS3::Reply MockS3::apply_to_object(Bucket& bucket, const Request& request) {
   const std::string tags(request.headers.get(transfer::kTags));
-  if (request.key.empty()) return list(request);
   if (request.query.contains("uploadId")) return change_upload(bucket, request);
   if (request.method == "DELETE") return remove(bucket, request);
   if (request.method == "POST") {

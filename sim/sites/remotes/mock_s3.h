@@ -1,5 +1,5 @@
 // MockS3: a model of an S3 server, with the requests that replication and tiers send. It checks no
-// signature. The bucket kCopiesBucket keeps versions, and kTierBucket does not.
+// signature. Whether kCopiesBucket and kTierBucket keep versions is among its habits.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "base/time.h"
 #include "http/message.h"
+#include "sim/sites/remotes/s3_habits.h"
 
 namespace drumlin::sim {
 
@@ -49,10 +50,16 @@ class MockS3 {
   Reply apply(const Request& request);
   uint64_t versions_made() const { return names_; }
 
+  S3Habits habits;
   Bucket copies;
   Bucket tier;
   std::set<std::string> ever_copied;  // the bytes of all versions that `copies` has had
-  bool has_uploads(std::string_view bucket) const;
+  bool has_uploads(std::string_view bucket) const;  // apart from those of trials
+
+  // A node that dies while it tries a remote leaves that small object behind (docs/REMOTES.md).
+  static bool is_of_trial(const std::string& key) {
+    return key.find("check-") != std::string::npos;
+  }
 
  private:
   struct Upload {
@@ -61,7 +68,12 @@ class MockS3 {
     std::string tags;
     std::map<uint64_t, std::string> parts = {};
   };
-  Reply list(const Request& request) const;
+  S3Versions versions_of(const Bucket& bucket) const {
+    return &bucket == &copies ? habits.of_copies : habits.of_tier;
+  }
+  Reply list(const Bucket& bucket, const Request& request) const;
+  Reply list_uploads(const Request& request) const;
+  Reply apply_to_object(Bucket& bucket, const Request& request);
   Reply change_upload(Bucket& bucket, const Request& request);
   Reply add(Bucket& bucket, const std::string& key, Version version);
   Reply remove(Bucket& bucket, const Request& request);

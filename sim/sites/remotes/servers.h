@@ -12,6 +12,7 @@
 
 #include "sim/plan/site_steps.h"
 #include "sim/runtime/world.h"
+#include "sim/sites/remotes/broker_habits.h"
 #include "sim/sites/remotes/mock_s3.h"
 
 namespace drumlin::sim {
@@ -22,11 +23,12 @@ class RemoteServers {
  public:
   static constexpr uint16_t kS3Port = 80;
   static constexpr uint16_t kKafkaPort = 9092;  // and the next
-  static constexpr uint16_t kNatsPort = 4222;
+  static constexpr uint16_t kNatsPort = 4222;   // the same
 
   using Fault = RemoteFault;
   struct Broker {
     std::vector<std::string> messages;
+    std::string complaint;  // about a client
   };
 
   // The world must be destroyed first.
@@ -54,13 +56,16 @@ class RemoteServers {
   // Fails if the connection is to be closed. Yields.
   Status before_request();
   Status serve_s3(Stream& stream);
+  Status send_answer(Stream& stream, const std::string& head, std::string_view body);
   MockS3::Reply apply_s3(const MockS3::Request& request);
   MockS3::Reply answer_s3(MockS3::Request request);
   // mock_brokers.cpp
   Status serve_kafka(Stream& stream, uint32_t broker);
-  std::string kafka_metadata() const;
-  std::string kafka_produce(std::string_view request, uint32_t broker);
-  Status serve_nats(Stream& stream);
+  bool is_dead(uint32_t server);
+  uint32_t kafka_leader(uint32_t partition);
+  std::string kafka_metadata(uint16_t version);
+  std::string kafka_produce(std::string_view request, uint16_t version, uint32_t broker);
+  Status serve_nats(Stream& stream, uint32_t server);
   std::string nats_publish(std::string_view reply, const std::string& head, std::string payload);
 
   // What JetStream remembers of a message's id, to recognise duplicates.
@@ -73,6 +78,7 @@ class RemoteServers {
   Runtime& runtime_;
   const std::string host_;
   Rng rng_;
+  BrokerHabits broker_habits_{world_.stream("broker habits")};
   std::array<Instant, 6> until_{};
   std::array<uint32_t, 3> kafka_leaders_ = {0, 1, 0};  // of each partition
   std::map<std::string, NatsId> nats_ids_;             // by the head that has the id

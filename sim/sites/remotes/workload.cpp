@@ -317,6 +317,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
 
 void RemoteWorkload::judge_events(std::string_view name,
                                   const RemoteServers::Broker& broker) const {
+  if (!broker.complaint.empty()) pair_.verdict().safety("events", broker.complaint);
   std::set<std::string> seen;
   std::map<std::string, std::string> last;  // sequencer, by key
   for (const std::string& message : broker.messages) {
@@ -418,7 +419,7 @@ std::string RemoteWorkload::untidy() {
     if (!pair_.each_shard(site, look)) return "a shard has no replica with all entries";
   }
   for (const auto& [name, versions] : tier) {
-    if (why.empty() && !named.contains(name))
+    if (why.empty() && !named.contains(name) && !MockS3::is_of_trial(name))
       why = "the tier has an object that nothing names: " + name;
   }
   return why.empty() && servers_.s3.has_uploads(kTierBucket) ? "the tier has an unfinished upload"

@@ -23,6 +23,8 @@ struct RemoteField {
 constexpr auto kRemoteTexts = std::to_array<RemoteField<std::string>>({
     {"user", &Remote::user},
     {"secret", &Remote::secret},
+    {"session_token", &Remote::session_token},
+    {"role", &Remote::role},
     {"bucket", &Remote::bucket},
     {"prefix", &Remote::prefix},
     {"region", &Remote::region},
@@ -32,8 +34,10 @@ constexpr auto kRemoteTexts = std::to_array<RemoteField<std::string>>({
 });
 constexpr auto kRemoteLists = std::to_array<RemoteField<std::vector<std::string>>>(
     {{"urls", &Remote::urls}, {"tenants", &Remote::tenants}});
-constexpr auto kRemoteFlags = std::to_array<RemoteField<bool>>(
-    {{"restore_required", &Remote::restore_required}, {"plain", &Remote::plain_nats}});
+constexpr auto kRemoteFlags =
+    std::to_array<RemoteField<bool>>({{"restore_required", &Remote::restore_required},
+                                      {"plain", &Remote::plain_nats},
+                                      {"no_tags", &Remote::omits_tags}});
 
 std::vector<JsonField> remote_fields(size_t max_bytes) {
   using Type = JsonField::Type;
@@ -77,17 +81,33 @@ Result<Remote> read_remote(const std::string& name, std::string_view body) {
   return out;
 }
 
-json::object remote_settings_json(const Remote& remote) {
+json::object remote_settings_json(Remote remote) {
+  remote.clear_secrets();
   json::object out{{"kind", name_of(remote.kind)}};
   for (const auto& [name, member] : kRemoteLists)
     out[name] = json::value_from(remote.*member);
   for (const auto& [name, member] : kRemoteTexts) {
-    if (!(remote.*member).empty() && member != &Remote::secret) out[name] = remote.*member;
+    if (!(remote.*member).empty()) out[name] = remote.*member;
   }
   for (const auto& [name, member] : kRemoteFlags) {
     if (remote.*member) out[name] = true;
   }
   if (remote.bytes_per_s != 0) out["bytes_per_s"] = remote.bytes_per_s;
+  return out;
+}
+
+// Has only what was tried.
+json::object abilities_json(const shard::Abilities& abilities) {
+  using Answer = shard::Abilities::Answer;
+  constexpr std::array kVersions = {"", "none", "kept", "ids_only"};
+  json::object out{{"region", abilities.region}, {"virtual_hosts", abilities.virtual_hosts}};
+  for (const auto& [name, answer] :
+       {std::pair("writes", abilities.writes), std::pair("tags", abilities.tags),
+        std::pair("verifies_md5", abilities.verifies_md5)}) {
+    if (answer != Answer::kNotTried) out[name] = answer == Answer::kYes;
+  }
+  if (abilities.versions != shard::Abilities::Versions::kUnknown)
+    out["versions"] = kVersions.at(static_cast<size_t>(abilities.versions));
   return out;
 }
 
@@ -111,6 +131,7 @@ json::object remote_json(const store::RemoteState& state) {
                    {"backlog_s", to_seconds(state.age)},
                    {"failed", state.failed}};
   if (state.exists) out["settings"] = remote_settings_json(remote);
+  if (remote.abilities != shard::Abilities()) out["abilities"] = abilities_json(remote.abilities);
   if (!state.error.empty()) {
     out["error"] = observe::json_safe(state.error);
     out["remedy"] = state.remedy;
@@ -137,8 +158,15 @@ Result<Response> answer_change(const AdminCall& call, store::ChangeRemote reques
   DRUMLIN_TRY(call.translate(done.status(), {{Code::kAlreadyExists, 409, "AlreadyExists"},
                                              {Code::kFailedPrecondition, checks ? 400 : 409,
                                               checks ? "RemoteNotUsable" : "InUse"}}));
-  return json_response(
-      {{"name", done->remote.name}, {"outcome", kOutcomes.at(static_cast<size_t>(done->outcome))}});
+  json::object out{{"name", done->remote.name},
+                   {"outcome", kOutcomes.at(static_cast<size_t>(done->outcome))}};
+  if (done->remote.abilities != shard::Abilities())
+    out["abilities"] = abilities_json(done->remote.abilities);
+  json::array warnings;
+  for (const std::string& each : done->warnings)
+    warnings.emplace_back(observe::json_safe(each));
+  if (!warnings.empty()) out["warnings"] = std::move(warnings);
+  return json_response(out);
 }
 
 }  // namespace

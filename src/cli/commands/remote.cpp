@@ -10,9 +10,13 @@ void add_remote_settings(CLI::App& command, RemoteCommand& own) {
     command.add_option(flag, own.texts[field], help)->type_name(type);
   };
   text("--access-key,--user", "user", "NAME",
-       "default for a new S3 remote: AWS_ACCESS_KEY_ID, with AWS_SECRET_ACCESS_KEY");
+       "default for a new S3 remote: AWS_ACCESS_KEY_ID, with AWS_SECRET_ACCESS_KEY and "
+       "AWS_SESSION_TOKEN");
   text("--secret-key,--secret", "secret", "SECRET",
        "also a password, or a token of NATS; \"-\": read it from standard input");
+  text("--session-token", "session_token", "TOKEN",
+       "of temporary keys; \"-\": read it from standard input, after the secret");
+  text("--role", "role", "ARN", "in place of keys: the nodes assume it with their web identity");
   text("--bucket", "bucket", "BUCKET", "at the S3 server; or give it as the path of the URL");
   text("--region", "region", "REGION", "of the S3 server; default: the one that it asks for");
   command
@@ -25,6 +29,8 @@ void add_remote_settings(CLI::App& command, RemoteCommand& own) {
     command.add_flag("--restore-required,!--read-through", own.restore_required,
                      "clients must call RestoreObject before they read a moved object");
   } else {
+    command.add_flag("--no-tags,!--tags", own.no_tags,
+                     "copy objects without their tags, for a server that refuses tags");
     text("--topic,--subject", "topic", "NAME", "of a broker; or give it as the path of the URL");
     text("--sasl", "sasl", "MECHANISM", "for Kafka: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
     command.add_flag("--plain,!--jetstream", own.plain,
@@ -64,7 +70,7 @@ void add_remote_group(CLI::App& group, Arguments& args, bool of_tier) {
   set.add_option("URL", own.urls, url_help)->type_name("")->delimiter(',');
   add_remote_settings(set, own);
   for (const auto& [task, help] :
-       {std::pair("check", "try its address and keys from one node"),
+       {std::pair("check", "try it from one node, and store what it can do"),
         std::pair("pause", "stop sending to it"),
         std::pair("resume", "send again, and retry the versions that have failed"),
         std::pair("remove", "remove one that nothing uses")}) {

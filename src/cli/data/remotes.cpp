@@ -2,10 +2,13 @@
 
 #include <initializer_list>
 
+#include "cli/data/long_command.h"
 #include "host/certificates.h"
 #include "host/host.h"
 #include "host/operator.h"
 #include "tls/context.h"
+#include "transfer/environment.h"
+#include "transfer/web_identity.h"
 
 namespace drumlin::cli {
 namespace {
@@ -47,31 +50,41 @@ Result<transfer::Remote> own_remote(Runtime& runtime, const Settings& settings,
 }
 
 Result<transfer::Remote> other_remote(Runtime& runtime, const RemoteFlags& flags) {
-  DRUMLIN_ASSIGN(const transfer::Url url, transfer::parse_url(flags.url));
   auto variables = host::environment();
-  transfer::Remote remote;
-  remote.endpoint = url.endpoint;
-  remote.credentials = {variables["AWS_ACCESS_KEY_ID"], variables["AWS_SECRET_ACCESS_KEY"]};
-  if (remote.credentials.access_key.empty() || remote.credentials.secret_key.empty()) {
-    return bad_input("no credentials for " + flags.url +
-                     ": set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-  }
-  remote.session_token = variables["AWS_SESSION_TOKEN"];
+  const auto environment = transfer::Environment::of(variables);
+  const auto server_at = [&](std::string_view address) -> Result<transfer::Remote> {
+    DRUMLIN_ASSIGN(const transfer::Url url, transfer::parse_url(address));
+    transfer::Remote out;
+    out.endpoint = url.endpoint;
+    // Earlier releases ignored the variables, so one that names another kind of proxy is no error.
+    const auto proxy = Proxy::choose(
+        {}, {}, url.https ? environment.https_proxy : environment.http_proxy, environment.no_proxy);
+    if (proxy.ok()) out.proxy = *proxy;
+    if (!proxy.ok()) print_notice("the proxy is not used: " + proxy.status().message());
+    if (!url.https) return out;
+    const std::string file = first_given({flags.ca_file, variables["AWS_CA_BUNDLE"],
+                                          variables["SSL_CERT_FILE"], host::system_certificates()});
+    if (file.empty()) return bad_input("this system has no CA certificates: use --s3-ca FILE");
+    DRUMLIN_ASSIGN(out.tls, load_trust(runtime, file, Trust::kIssuer));
+    return out;
+  };
+  DRUMLIN_ASSIGN(transfer::Remote remote, server_at(flags.url));
   remote.region = first_given(
       {flags.region, variables["AWS_REGION"], variables["AWS_DEFAULT_REGION"], remote.region});
-  for (const char* name : {url.https ? "HTTPS_PROXY" : "HTTP_PROXY",
-                           url.https ? "https_proxy" : "http_proxy", "ALL_PROXY", "all_proxy"}) {
-    if (variables[name].empty()) continue;
-    remote.if_unreachable = std::string(name) +
-                            " is set, but drumlin uses no proxy: allow direct connections to the "
-                            "server, or run the command on a machine that has them";
-    break;
+  remote.credentials = {variables["AWS_ACCESS_KEY_ID"], variables["AWS_SECRET_ACCESS_KEY"]};
+  remote.session_token = variables["AWS_SESSION_TOKEN"];
+  if (!remote.credentials.access_key.empty() && !remote.credentials.secret_key.empty())
+    return remote;
+  if (environment.web_identity_token_file.empty() || variables["AWS_ROLE_ARN"].empty()) {
+    return bad_input("no credentials for " + flags.url +
+                     ": set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and "
+                     "AWS_WEB_IDENTITY_TOKEN_FILE");
   }
-  if (!url.https) return remote;
-  const std::string file = first_given({flags.ca_file, variables["AWS_CA_BUNDLE"],
-                                        variables["SSL_CERT_FILE"], host::system_certificates()});
-  if (file.empty()) return bad_input("this system has no CA certificates: use --s3-ca FILE");
-  DRUMLIN_ASSIGN(remote.tls, load_trust(runtime, file, Trust::kIssuer));
+  auto service = server_at(environment.sts_url);
+  if (!service.ok()) return service.status().with_context("AWS_ENDPOINT_URL_STS");
+  remote.web_identity = std::make_shared<transfer::WebIdentity>(
+      runtime, std::move(*service), variables["AWS_ROLE_ARN"],
+      [file = environment.web_identity_token_file] { return host::read_file(file); });
   return remote;
 }
 

@@ -22,8 +22,9 @@ struct RemoteFlags {
   std::string ca_file;  // empty: AWS_CA_BUNDLE, SSL_CERT_FILE, or the system's certificates
 };
 
-// Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, because
-// flags are visible to other users of the machine. kInvalidArgument says what is missing.
+// Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or from a
+// web identity, because flags are visible to other users of the machine. kInvalidArgument says what
+// is missing.
 Result<transfer::Remote> other_remote(Runtime& runtime, const RemoteFlags& flags);
 
 }  // namespace drumlin::cli

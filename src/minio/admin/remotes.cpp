@@ -28,17 +28,16 @@ std::string name_in_arn(std::string_view arn) {
   return parts.size() == 6 ? std::string(parts[parts[1] == "minio" ? 4 : 5]) : "";
 }
 
-Status read_connection(const json::object& target, Remote& out) {
+void read_connection(const json::object& target, Remote& out) {
   const json::object keys = member_object(target, "credentials");
-  if (!member_text(keys, "sessionToken").empty())
-    return {Code::kUnsupported, "temporary credentials would expire: use an access key"};
   const bool secure = target.contains("secure") && target.at("secure") == true;
   out.urls = {(secure ? "https://" : "http://") + member_text(target, "endpoint")};
   out.bucket = member_text(target, "targetbucket");
   out.region = member_text(target, "region");
   out.user = member_text(keys, "accessKey");
   out.secret = member_text(keys, "secretKey");
-  return {};
+  out.session_token = member_text(keys, "sessionToken");
+  out.role.clear();
 }
 
 uint64_t bandwidth_in(const json::object& target) {
@@ -105,14 +104,14 @@ Result<std::string> set_remote_target(AdminCall& call) {
   if (call.parameter("update") == "true") {
     const std::string arn = member_text(target, "arn");
     DRUMLIN_ASSIGN(Remote remote, find_remote(call, name_in_arn(arn), Remote::Kind::kBucket));
-    if (call.parameter("creds") == "true") DRUMLIN_TRY(read_connection(target, remote));
+    if (call.parameter("creds") == "true") read_connection(target, remote);
     if (call.parameter("bandwidth") == "true") remote.bytes_per_s = bandwidth_in(target);
     call.subjects.push_back(remote.name);
     DRUMLIN_TRY(call.ask(store::ChangeRemote{Task::kPut, std::move(remote)}).status());
     return json::serialize(json::value(arn));
   }
   Remote remote;
-  DRUMLIN_TRY(read_connection(target, remote));
+  read_connection(target, remote);
   remote.bytes_per_s = bandwidth_in(target);
   remote.source_bucket = call.parameter("bucket");
   // A second rule for the same destination gets the same remote.

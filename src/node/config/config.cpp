@@ -13,8 +13,9 @@
 #include "notify/targets.h"
 #include "observe/log.h"
 #include "oidc/provider.h"
-#include "oidc/proxy.h"
+#include "proxy/proxy.h"
 #include "tracing/tracer.h"
+#include "transfer/remote.h"
 #include "wal/wal.h"
 
 namespace drumlin::node {
@@ -222,6 +223,12 @@ Status validate_changes(const Config& config) {
   if (config.site_cut_interval < 50ms || config.site_cut_interval > 60s)
     return bad("site.cut_ms must be from 50 to 60000");
   if (config.tier_delete_delay < 1s) return bad("tiers.delete_delay_ms must be at least 1000");
+  if (config.tier_check_days < 1 || config.tier_check_days > 365)
+    return bad("tiers.check_days must be 1 to 365");
+  DRUMLIN_TRY(
+      Proxy::choose(config.remotes_proxy, {}, {}, {}).status().with_context("remotes.proxy"));
+  if (!config.sts_url.empty())
+    DRUMLIN_TRY(transfer::parse_url(config.sts_url).status().with_context("remotes.sts_url"));
   if (config.webhook_attempts == 0) return bad("notifications.attempts must be at least 1");
   if (config.webhook_retry < 10ms || config.webhook_retry > 1h)
     return bad("notifications.retry_ms must be from 10 to 3600000");
@@ -250,7 +257,9 @@ Status validate_access(Config& config) {
   for (std::string& origin : config.cors_origins) {
     if (origin != "*") DRUMLIN_TRY(make_origin(origin, "server.cors_origins"));
   }
-  for (const std::string& origin : config.bucket_cors_origins) {
+  for (std::string& origin : config.bucket_cors_origins) {
+    if (origin.ends_with('/') && !origin.ends_with("://"))
+      origin.pop_back();  // no browser sends it
     if (std::ranges::count(origin, '*') <= 1) continue;
     return {Code::kInvalidArgument,
             "server.bucket_cors_origins: \"" + origin + "\" has more than one \"*\""};
@@ -259,8 +268,7 @@ Status validate_access(Config& config) {
                   .status()
                   .with_context("server.trusted_proxies"));
   DRUMLIN_TRY(oidc::parse_providers(config.oidc_providers, config.oidc_rules).status());
-  if (!config.oidc_proxy.empty() && config.oidc_proxy != "none")
-    DRUMLIN_TRY(oidc::Proxy::parse(config.oidc_proxy, {}).status().with_context("oidc.proxy"));
+  DRUMLIN_TRY(Proxy::choose(config.oidc_proxy, {}, {}, {}).status().with_context("oidc.proxy"));
   if (!config.audit_webhook.empty()) {
     const auto target = notify::parse_target("audit " + config.audit_webhook);
     DRUMLIN_TRY(target.status().with_context("audit.webhook"));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -66,8 +67,8 @@ struct Config {
   Timers timers;
 
   // Not settings.
-  std::string https_proxy;  // the variable HTTPS_PROXY
-  std::string no_proxy;     // the variable NO_PROXY
+  // The environment's variables for clients of other servers: *_PROXY and AWS_*.
+  std::map<std::string, std::string> client_variables;
   std::string kv_path;      // directory of the engine's files on this machine (rocksdb)
   // Bodies stay in the log only while their entries are this percentage of it: wal::Wal::lend().
   uint32_t write_once_percent = 87;

@@ -7,6 +7,7 @@
 
 #include "base/backoff.h"
 #include "base/search.h"
+#include "remote/tiers/listed_objects.h"
 #include "remote/tiers/tier_steps.h"
 #include "remote/tiers/unused_objects.h"
 #include "router/site_gate.h"
@@ -20,7 +21,8 @@ constexpr Duration kFindTiersWithoutRecordEvery = 10s;
 constexpr size_t kMovedShardsAtOnce = 4;
 constexpr size_t kMovesAtOnce = 4;  // in a shard
 constexpr uint32_t kMovesPerPass = 16;
-constexpr uint32_t kScrubbedPerPass = 64;
+constexpr uint32_t kRowsPerRead = 64;
+constexpr uint32_t kScrubbedPages = 15;  // of rows, in a pass. One listing can cover them
 constexpr uint32_t kMaxDelayDoublings = 12;
 constexpr uint32_t kFailuresOfAnOutage = 4;  // in a row. No more are tried in that pass
 constexpr Duration kScrubAfterRefusal = 1min;
@@ -187,7 +189,7 @@ Status TierMover::scrub_body(const std::string& tier, uint32_t shard,
 }
 
 Status TierMover::fetch_lost_bodies(const std::string& tier, uint32_t shard) {
-  for (shard::ReadRelocations query{0, UINT64_MAX, kScrubbedPerPass}; !c_.stopping.cancelled();) {
+  for (shard::ReadRelocations query{0, UINT64_MAX, kRowsPerRead}; !c_.stopping.cancelled();) {
     DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(shard, query));
     for (const shard::Relocation& row : rows.each) {
       query.first = row.body.number + 1;
@@ -195,9 +197,48 @@ Status TierMover::fetch_lost_bodies(const std::string& tier, uint32_t shard) {
       const Status fetched = fetch_from_other_site(c_, shard, row);
       if (fetched.is(Code::kUnavailable)) return fetched;
     }
-    if (rows.each.size() < kScrubbedPerPass) break;
+    if (rows.each.size() < kRowsPerRead) break;
   }
   return {};
+}
+
+// Returns whether the shard has more rows.
+Result<bool> TierMover::scrub_batch(const std::string& tier, uint32_t shard, Scrub& at) {
+  const auto is_due = [&](const shard::Relocation& row) {
+    return row.stored && row.stored->tier == tier && row.step == shard::MoveStep::kNone;
+  };
+  const EntryPtr entry = c_.directory.find(tier);
+  const bool lists =
+      entry && entry->record.kind == shard::Remote::Kind::kTier && !entry->record.paused;
+  std::map<uint64_t, std::string> names;  // by body
+  std::map<std::string, ExpectedObject> expected;
+  shard::ReadRelocations query{at.body, UINT64_MAX, kRowsPerRead};
+  bool has_more = true;
+  for (uint32_t pages = 0; has_more && pages < kScrubbedPages; ++pages) {
+    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(shard, query));
+    has_more = rows.each.size() == kRowsPerRead;
+    for (const shard::Relocation& row : rows.each) {
+      query.first = row.body.number + 1;
+      if (!is_due(row)) continue;
+      names[row.body.number] = row.stored->name;
+      if (lists && row.failures == 0 && row.stored->id == entry->record.id)
+        expected[row.stored->name] = {row.body.size, row.etag};
+    }
+  }
+  const std::set<std::string> listed =
+      lists ? find_listed(*entry->server, expected) : std::set<std::string>();
+  for (const auto& [body, name] : names) {
+    at.body = body;
+    if (at.has_read && listed.contains(name)) continue;
+    // The body may have moved on meanwhile.
+    DRUMLIN_ASSIGN(const auto now,
+                   c_.read<shard::Relocations>(shard, shard::ReadRelocations{body, body}));
+    if (now.each.empty() || !is_due(now.each.front())) continue;
+    DRUMLIN_TRY(scrub_body(tier, shard, now.each.front()));
+    at.has_read = true;
+  }
+  at.body = query.first;
+  return has_more;
 }
 
 Status TierMover::scrub(const std::string& tier, Scrub& at) {
@@ -207,14 +248,8 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
     const uint32_t shard = (at.first_shard + at.shards_done) % shards;
     if (c_.local.leader(shard) != c_.origin.node || c_.local.shard_level(shard) < shard::kRemotes)
       continue;
-    const shard::ReadRelocations query{at.body, UINT64_MAX, kScrubbedPerPass};
-    DRUMLIN_ASSIGN(const auto rows, c_.read<shard::Relocations>(shard, query));
-    for (const shard::Relocation& row : rows.each) {
-      if (row.stored && row.stored->tier == tier && row.step == shard::MoveStep::kNone)
-        DRUMLIN_TRY(scrub_body(tier, shard, row));
-      at.body = row.body.number + 1;
-    }
-    if (rows.each.size() == kScrubbedPerPass) return {};
+    DRUMLIN_ASSIGN(const bool has_more, scrub_batch(tier, shard, at));
+    if (has_more) return {};
   }
   if (c_.local.leader(0) != c_.origin.node) {
     unknown_objects_.erase(tier);
@@ -223,7 +258,7 @@ Status TierMover::scrub(const std::string& tier, Scrub& at) {
   }
   // The bodies that the tier has refused to show are not checked yet.
   const Duration rest = reader_.error_of(tier).empty()
-                            ? c_.settings.day
+                            ? c_.settings.day * c_.settings.check_days
                             : std::min(c_.settings.day, kScrubAfterRefusal);
   at = {at.first_shard, 0, 0, after(c_.runtime.clock(), rest)};
   return {};

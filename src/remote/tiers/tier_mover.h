@@ -1,6 +1,6 @@
 // TierMover: works off the queues of tiers (shard/tiers/types.h) in the shards that this node
-// leads. It also deletes retired objects, and checks once a day that the stored ones exist. Each
-// tier has its own fiber, so one that hangs delays no other. Internal to the room.
+// leads. It also deletes retired objects, and checks daily that the stored ones exist. Each tier
+// has its own fiber, so one that hangs delays no other. Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +38,7 @@ class TierMover {
     uint32_t shards_done = 0;
     uint64_t body = 0;  // the next
     Instant due{};
+    bool has_read = false;  // one object, since the right to list is not the right to read
   };
   bool is_active(const std::string& tier) const;
   std::set<std::string> find_tiers_without_record();
@@ -46,6 +47,7 @@ class TierMover {
   Status note_failure(const std::string& tier, uint32_t shard, const shard::Relocation& row,
                       const Status& failure);
   Status scrub_body(const std::string& tier, uint32_t shard, const shard::Relocation& row);
+  Result<bool> scrub_batch(const std::string& tier, uint32_t shard, Scrub& at);
   Status scrub(const std::string& tier, Scrub& at);
   Status fetch_lost_bodies(const std::string& tier, uint32_t shard);
 

@@ -5,43 +5,20 @@
 #include <algorithm>
 
 #include "base/backoff.h"
+#include "remote/tiers/stored_chunks.h"
 
 namespace drumlin::remote {
 namespace {
 
 constexpr uint64_t kReadAheadBytes = 8U << 20U;  // of one request
 constexpr size_t kMaxAheadBytes = 64U << 20U;    // both of those that come, and of those that wait
+constexpr Duration kKeptFor = 5min;
+constexpr Duration kLeastPatience = 100ms;
 constexpr Duration kSilentAfter = 1s;
 constexpr size_t kMaxWaitingIfSilent = 8;
 constexpr uint32_t kMaxRetryFactor = 16;  // of Settings::first_retry
 
 }  // namespace
-
-Result<std::vector<Blob>> fetch_chunks(S3Server& server, const std::string& name,
-                                       const shard::LargeBody& body, uint32_t first, uint32_t end,
-                                       Instant deadline) {
-  const uint64_t begin = uint64_t{first} * body.chunk_bytes;
-  const uint64_t last = std::min(uint64_t{end} * body.chunk_bytes, body.size) - 1;
-  transfer::Request get = server.request("GET", name);
-  get.headers.set("Range", fmt::format("bytes={}-{}", begin, last));
-  get.deadline = deadline;
-  std::string code;
-  auto answer = server.client().send(get, &code);
-  const auto lost = [&](std::string_view how) {
-    return Status(Code::kCorrupt, fmt::format("the object {} of the tier {}", name, how));
-  };
-  if (!answer.ok() && code == "NoSuchKey") return lost("is missing");
-  if (!answer.ok() && code == "InvalidRange") return lost("is too short");
-  if (!answer.ok()) return Status(Code::kUnavailable, answer.status().message());
-  const Blob bytes(std::move(answer->body));
-  std::vector<Blob> out;
-  for (std::string_view rest = bytes.view(); first < end; ++first) {
-    out.push_back(bytes.share(rest.substr(0, body.chunk_bytes)));
-    rest.remove_prefix(out.back().size());
-    if (out.back().crc32c() != body.crcs.at(first)) return lost("has other bytes");
-  }
-  return out;
-}
 
 Result<Blob> TierReader::read(const shard::Relocation& row,
                               const router::RemoteService::ChunkRead& read) {
@@ -71,58 +48,97 @@ Result<Blob> TierReader::read(const shard::Relocation& row,
   return Status(Code::kCorrupt, fmt::format("the tier {} has lost the object's bytes", tier));
 }
 
+// The fetch ends if the tier is silent for as long as its first reader was willing to wait.
 Result<Blob> TierReader::take_or_fetch(const shard::Relocation& row,
                                        const router::RemoteService::ChunkRead& read) {
   const Chunk chunk(row.stored->name, read.number);
-  while (coming_.contains(chunk)) {
-    if (fetched_.wait(read.deadline, &c_.stopping) != Wake::kNotified)
-      return Status(Code::kUnavailable, "no answer in time");
+  while (!kept_.empty() && c_.runtime.clock().now() - kept_.front().since > kKeptFor)
+    forget(kept_.front().chunk);
+  std::optional<Blob> bytes;
+  if (const auto found = kept_by_name_.find(chunk); found != kept_by_name_.end())
+    bytes = found->second->bytes;
+  while (!bytes) {
+    if (!coming_.contains(chunk)) start_fetch(row, read);
+    const std::shared_ptr<const Coming> coming = coming_.at(chunk);
+    while (!coming->has_ended) {
+      if (fetched_.wait(kNever, &c_.stopping) != Wake::kNotified)
+        return Status(Code::kUnavailable, "the node stops");
+    }
+    DRUMLIN_TRY(coming->failure);
+    bytes = coming->bytes;
   }
-  if (auto ready = ahead_.extract(chunk)) return std::move(ready.mapped());
-  return fetch(row, read);
+  if (!read.in_part) forget(chunk);
+  return std::move(*bytes);
 }
 
-Result<Blob> TierReader::fetch(const shard::Relocation& row,
-                               const router::RemoteService::ChunkRead& read) {
+void TierReader::start_fetch(const shard::Relocation& row,
+                             const router::RemoteService::ChunkRead& read) {
   const std::string& name = row.stored->name;
   const shard::LargeBody& body = row.body;
   const uint64_t wanted =
       coming_bytes_ < kMaxAheadBytes ? std::min(read.ahead, kReadAheadBytes) : 0;
   uint32_t end = read.number + 1;
   while (end < body.crcs.size() && uint64_t{end - read.number} * body.chunk_bytes < wanted &&
-         !coming_.contains({name, end}) && !ahead_.contains({name, end})) {
+         !coming_.contains({name, end}) && !kept_by_name_.contains({name, end})) {
     ++end;
   }
-  const size_t bytes = size_t{end - read.number} * body.chunk_bytes;
-  for (uint32_t number = read.number; number < end; ++number)
-    coming_.emplace(name, number);
-  coming_bytes_ += bytes;
-  Result<std::vector<Blob>> chunks = Status(
-      Code::kUnavailable, "the tier has no record: add it again, with its name, bucket and prefix");
+  for (uint32_t number = read.number; number < end; ++number) {
+    coming_[{name, number}] = std::make_shared<Coming>();
+    coming_bytes_ += body.size_of_chunk(number);
+  }
+  const Duration patience = std::max(read.deadline - c_.runtime.clock().now(), kLeastPatience);
+  c_.runtime.spawn("tier fetch", [this, row, first = read.number, end, patience] {
+    fetch(row, first, end, patience);
+  });
+}
+
+void TierReader::fetch(const shard::Relocation& row, uint32_t first, uint32_t end,
+                       Duration patience) {
+  const std::string& name = row.stored->name;
+  ChunkRange range{first, end, patience};
+  range.on_bytes = [&, &health = health_[row.stored->tier]] {
+    health.silent_since = c_.runtime.clock().now();
+  };
+  range.on_chunk = [&](uint32_t number, Blob bytes) {
+    const size_t size = bytes.size();
+    keep({name, number}, bytes);
+    end_wait({name, number}, size, {true, std::move(bytes), {}});
+  };
+  Status fetched(Code::kUnavailable,
+                 "the tier has no record: add it again, with its name, bucket and prefix");
   if (!c_.directory.tier_of(*row.stored)) c_.directory.refresh().ignore();
   // A change of the record closes its connections.
   for (EntryPtr tier; (tier = c_.directory.tier_of(*row.stored)) && !c_.stopping.cancelled();) {
-    chunks = fetch_chunks(*tier->server, name, body, read.number, end, read.deadline);
-    if (chunks.ok() || !tier->replaced.cancelled()) break;
+    fetched = fetch_chunks(*tier->server, name, row.body, range);
+    if (fetched.ok() || !tier->replaced.cancelled()) break;
   }
-  coming_bytes_ -= bytes;
-  for (uint32_t number = read.number; number < end; ++number) {
-    coming_.erase({name, number});
-    if (chunks.ok() && number != read.number) keep({name, number}, (*chunks)[number - read.number]);
+  for (uint32_t number = range.next; number < end; ++number) {
+    const bool may_be_intact = fetched.is(Code::kCorrupt) && number > range.next;
+    end_wait({name, number}, row.body.size_of_chunk(number),
+             {true, std::nullopt, may_be_intact ? Status() : fetched});
   }
+}
+
+void TierReader::end_wait(const Chunk& chunk, size_t size, Coming outcome) {
+  *coming_.extract(chunk).mapped() = std::move(outcome);
+  coming_bytes_ -= size;
   fetched_.notify_all();
-  DRUMLIN_TRY(chunks.status());
-  return std::move(chunks->front());
 }
 
 void TierReader::keep(Chunk chunk, Blob bytes) {
-  ahead_bytes_ += bytes.size();
-  ahead_order_.emplace_back(chunk, bytes.size());
-  ahead_.insert_or_assign(std::move(chunk), std::move(bytes));
-  for (; ahead_bytes_ > kMaxAheadBytes; ahead_order_.pop_front()) {
-    ahead_.erase(ahead_order_.front().first);
-    ahead_bytes_ -= ahead_order_.front().second;
-  }
+  forget(chunk);
+  kept_bytes_ += bytes.size();
+  kept_.push_back({chunk, std::move(bytes), c_.runtime.clock().now()});
+  kept_by_name_[std::move(chunk)] = std::prev(kept_.end());
+  while (kept_bytes_ > kMaxAheadBytes)
+    forget(kept_.front().chunk);
+}
+
+void TierReader::forget(const Chunk& chunk) {
+  const auto found = kept_by_name_.extract(chunk);
+  if (!found) return;
+  kept_bytes_ -= found.mapped()->bytes.size();
+  kept_.erase(found.mapped());
 }
 
 void TierReader::note_outcome(const shard::TierObject& object, const Status& outcome) {

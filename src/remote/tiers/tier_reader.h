@@ -1,12 +1,14 @@
 // TierReader: reads the chunks of moved bodies from their tiers. Internal to the room.
 //
-// One request fetches several chunks if the caller will want them. A waiting read holds memory that
-// writes need too, so only a few wait for a tier that does not answer.
+// One request fetches several chunks if the caller will want them. It runs in a fiber of its own,
+// and each chunk can be read as soon as it has arrived, so a slow link makes no client time out. A
+// waiting read holds memory that writes need too, so only a few wait for a tier that sends nothing.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <map>
-#include <set>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,11 +17,6 @@
 #include "router/remote_service.h"
 
 namespace drumlin::remote {
-
-// Chunks `first` to `end` of the object, verified. kCorrupt: the tier lacks them. Yields.
-Result<std::vector<Blob>> fetch_chunks(S3Server& server, const std::string& name,
-                                       const shard::LargeBody& body, uint32_t first, uint32_t end,
-                                       Instant deadline = kNever);
 
 class TierReader {
  public:
@@ -41,20 +38,36 @@ class TierReader {
     shard::TierObject failed_object;
     bool is_retried = false;  // a fiber runs retry()
   };
+  // A chunk that a fetch will bring. Once that has ended, neither bytes nor a failure means that it
+  // has failed at an earlier chunk.
+  struct Coming {
+    bool has_ended = false;
+    std::optional<Blob> bytes;
+    Status failure;
+  };
+  struct Kept {
+    Chunk chunk;
+    Blob bytes;
+    Instant since;
+  };
   Result<Blob> take_or_fetch(const shard::Relocation& row,
                              const router::RemoteService::ChunkRead& read);
-  Result<Blob> fetch(const shard::Relocation& row, const router::RemoteService::ChunkRead& read);
+  void start_fetch(const shard::Relocation& row, const router::RemoteService::ChunkRead& read);
+  void fetch(const shard::Relocation& row, uint32_t first, uint32_t end, Duration patience);
+  void end_wait(const Chunk& chunk, size_t size, Coming outcome);
   void keep(Chunk chunk, Blob bytes);
+  void forget(const Chunk& chunk);
   void retry(Health& health);
 
   Context& c_;
   std::map<std::string, Health> health_;
-  std::set<Chunk> coming_;
+  std::map<Chunk, std::shared_ptr<Coming>> coming_;
   size_t coming_bytes_ = 0;
   WaitQueue fetched_;
-  std::map<Chunk, Blob> ahead_;  // until it is read, or room is needed
-  std::deque<std::pair<Chunk, size_t>> ahead_order_;
-  size_t ahead_bytes_ = 0;  // of `ahead_order_`
+  // Until all of it is read, or room is needed. The oldest comes first.
+  std::list<Kept> kept_;
+  std::map<Chunk, std::list<Kept>::iterator> kept_by_name_;
+  size_t kept_bytes_ = 0;
 };
 
 }  // namespace drumlin::remote

@@ -5,18 +5,15 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
-#include "remote/tiers/tier_reader.h"
+#include "remote/tiers/stored_chunks.h"
 #include "router/objects/body_reader.h"
 #include "transfer/text.h"
 #include "transfer/upload.h"
-#include "xml/element.h"
 
 namespace drumlin::remote {
 namespace {
 
 constexpr uint64_t kPartBytes = 16U << 20U;
-constexpr size_t kMaxEtagBytes = 80;
-constexpr uint64_t kVerifiedAtOnce = 8U << 20U;
 
 Status no_such_tier() {
   return {Code::kUnavailable,
@@ -40,19 +37,10 @@ Result<Blob> read_chunk(Context& c, uint32_t shard, const shard::LargeBody& body
 
 // Reads the object back from chunk `first` on, and compares its size. Returns its ETag.
 Result<std::string> verify(S3Server& server, const std::string& name, const shard::LargeBody& body,
-                           uint32_t first) {
-  const auto chunks = static_cast<uint32_t>(body.crcs.size());
-  const auto step =
-      static_cast<uint32_t>(std::max<uint64_t>(kVerifiedAtOnce / body.chunk_bytes, 1));
-  for (; first < chunks; first += step)
-    DRUMLIN_TRY(fetch_chunks(server, name, body, first, std::min(first + step, chunks)).status());
-  const auto head = server.client().send(server.request("HEAD", name));
-  // Without a document, a missing bucket looks the same.
-  if (head.is(Code::kNotFound)) DRUMLIN_TRY(fetch_chunks(server, name, body, 0, 1).status());
-  DRUMLIN_TRY(head.status());
-  if (head->head.headers.get("Content-Length") == std::to_string(body.size))
-    return transfer::bare_etag(head->head.headers.get("ETag").substr(0, kMaxEtagBytes));
-  return Status(Code::kCorrupt, fmt::format("the object {} of the tier has another size", name));
+                           uint32_t first, Duration persistence = {}) {
+  ChunkRange range{first, static_cast<uint32_t>(body.crcs.size())};
+  DRUMLIN_TRY(fetch_chunks(server, name, body, range));
+  return stored_etag(server, name, body, persistence);
 }
 
 Result<std::string> verify_stored(const Entry& tier, const shard::Relocation& row, uint32_t first) {
@@ -64,18 +52,6 @@ Result<std::string> verify_stored(const Entry& tier, const shard::Relocation& ro
 
 uint32_t last_chunk(const shard::LargeBody& body) {
   return static_cast<uint32_t>(body.crcs.size() - 1);
-}
-
-Status abort_uploads(S3Server& server, const std::string& name, std::string* code = nullptr) {
-  transfer::Request list = server.request("GET", {}, {}, "uploads=");
-  transfer::add_parameter(list.query, "prefix", name);
-  DRUMLIN_ASSIGN(const transfer::Response answer, server.client().send(list, code));
-  DRUMLIN_ASSIGN(const XmlElement uploads, parse_xml(answer.body, "ListMultipartUploadsResult"));
-  for (const XmlElement& each : uploads.children) {
-    if (each.name != "Upload" || each.get("Key") != name || each.get("UploadId").empty()) continue;
-    DRUMLIN_TRY(transfer::abort_upload(server.client(), {list.bucket, name}, each.get("UploadId")));
-  }
-  return {};
 }
 
 Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
@@ -118,13 +94,14 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
     if (begun.code != Code::kOk) return {};
     c.runtime.probe("tier.move_begun");
     DRUMLIN_ASSIGN(const auto stored, transfer::upload(tier.server->client(), what, body));
-    // An equal ETag shows that the server has hashed the same bytes. With some encryption it
-    // differs.
-    const uint32_t unproved = stored.etag == expected_etag ? last_chunk(row.body) : 0;
-    DRUMLIN_ASSIGN(std::string etag, verify(*tier.server, object.name, row.body, unproved));
+    // Either shows that the server has hashed the same bytes. With some encryption the ETag differs.
+    const bool is_proved = stored.etag == expected_etag ||
+                           record.abilities.verifies_md5 == shard::Abilities::Answer::kYes;
+    const uint32_t unproved = is_proved ? last_chunk(row.body) + 1 : 0;
+    DRUMLIN_ASSIGN(std::string etag, verify(*tier.server, object.name, row.body, unproved,
+                                            transfer::kUploadPersistence));
     // The request that begins an upload in parts is repeated if its answer is lost.
-    if (what.exact_part_bytes < row.body.size)
-      DRUMLIN_TRY(abort_uploads(*tier.server, object.name));
+    if (what.exact_part_bytes < row.body.size) DRUMLIN_TRY(tier.server->abort_uploads(object.name));
     c.runtime.probe("tier.uploaded");
     c.count_sent(record.name, 1, row.body.size);
     return finish_move(c, shard, row, object, std::move(etag), tier);
@@ -212,6 +189,21 @@ Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, co
   return {};
 }
 
+// The answer decides, since versioning may have been enabled after the tier was tried. The plain
+// deletion also ends an object that a listing does not show yet.
+Status delete_object(const Entry& tier, const std::string& name, std::string* code) {
+  using Versions = shard::Abilities::Versions;
+  S3Server& server = *tier.server;
+  const auto deleted = server.client().send(server.request("DELETE", name), code);
+  const Versions versions = tier.record.abilities.versions;
+  const bool may_keep =
+      versions == Versions::kKept ||
+      (deleted.ok() && versions != Versions::kIdsOnly && !version_in(*deleted).empty());
+  if (!may_keep || (!deleted.ok() && !deleted.is(Code::kNotFound))) return deleted.status();
+  if (code != nullptr && *code == "NoSuchKey") code->clear();
+  return server.purge(name);
+}
+
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
   const EntryPtr tier = c.directory.tier_of(retired.object);
   if (!tier) return no_such_tier();
@@ -220,12 +212,10 @@ Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
   DRUMLIN_CHECK(
       tier->record.id == retired.object.id && retired.object.name.starts_with(tier->record.prefix),
       retired.object.name);
-  S3Server& server = *tier->server;
   std::string code;
   Status deleted =
-      retired.unfinished ? abort_uploads(server, retired.object.name, &code) : Status();
-  if (deleted.ok())
-    deleted = server.client().send(server.request("DELETE", retired.object.name), &code).status();
+      retired.unfinished ? tier->server->abort_uploads(retired.object.name, &code) : Status();
+  if (deleted.ok()) deleted = delete_object(*tier, retired.object.name, &code);
   // The operator may delete the bucket of a tier that was removed.
   const bool is_gone = code == "NoSuchKey" || (code == "NoSuchBucket" && tier->record.removed);
   if (!is_gone) DRUMLIN_TRY(deleted);

@@ -101,7 +101,7 @@ void BodyReader::forget_old() {
 }
 
 Result<Blob> BodyReader::read_moved(const shard::Relocation& moved, replica::ReadChunk wanted,
-                                    Instant deadline, uint64_t whole) {
+                                    Instant deadline, uint64_t whole, bool in_part) {
   const uint32_t shard = wanted.id.shard;
   if (moved.local != 0 && moved.local != wanted.id.body) {
     wanted.id.body = moved.local;
@@ -111,14 +111,16 @@ Result<Blob> BodyReader::read_moved(const shard::Relocation& moved, replica::Rea
   if (wanted.id.number >= moved.body.crcs.size())
     return Status(Code::kInvalidArgument, "the body has no such chunk");
   if (remotes_.service() == nullptr) return Status(Code::kUnavailable, "the node is starting");
+  in_part = in_part || wanted.count < moved.body.size_of_chunk(wanted.id.number);
   DRUMLIN_ASSIGN(const Blob chunk,
                  remotes_.service()->read_from_tier(
-                     moved, {shard, wanted.id.number, wanted.first + whole, deadline}));
+                     moved, {shard, wanted.id.number, wanted.first + whole, deadline, in_part}));
   runtime_.probe("tier.read");
   return chunk.share(chunk.view().substr(std::min(wanted.first, chunk.size()), wanted.count));
 }
 
-Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline, uint64_t whole) {
+Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline, uint64_t whole,
+                              bool in_part) {
   const Name name(wanted.id.shard, wanted.id.body);
   forget_old();
   const Moved expected = note_read(name);
@@ -126,7 +128,7 @@ Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline
   Moved tried = known == recent_.end() ? nullptr : known->second;
   // The body may move on between the look at its row and the read.
   for (;;) {
-    Result<Blob> bytes = tried ? read_moved(*tried, wanted, deadline, whole)
+    Result<Blob> bytes = tried ? read_moved(*tried, wanted, deadline, whole, in_part)
                                : chunks_.read(shards_.leader(name.first), wanted, deadline, whole);
     if (bytes.ok() || (!tried && !is_not_there(bytes.status()))) return bytes;
     recent_.erase(name);

@@ -23,8 +23,10 @@ class BodyReader {
              const RemoteRequests& remotes)
       : runtime_(runtime), shards_(shards), chunks_(chunks), remotes_(remotes) {}
 
-  // As ChunkClient::read(). kCorrupt also if a tier has lost the body.
-  Result<Blob> read(const replica::ReadChunk& wanted, Instant deadline, uint64_t whole = 0);
+  // As ChunkClient::read(). kCorrupt also if a tier has lost the body. A tier may take longer than
+  // the deadline for as long as it sends. `in_part`: the caller will use only some of these bytes.
+  Result<Blob> read(const replica::ReadChunk& wanted, Instant deadline, uint64_t whole = 0,
+                    bool in_part = false);
 
   // These parts of an object in a tier are about to be read. They stay readable after the object's
   // deletion, until none of them is read for a minute. That holds for as many as can be looked up
@@ -45,7 +47,7 @@ class BodyReader {
   void forget_old();
   Result<Moved> find_moved(const replica::ChunkId& id, Instant deadline);
   Result<Blob> read_moved(const shard::Relocation& moved, replica::ReadChunk wanted,
-                          Instant deadline, uint64_t whole);
+                          Instant deadline, uint64_t whole, bool in_part);
 
   Runtime& runtime_;
   ShardClient& shards_;

@@ -163,7 +163,8 @@ Result<Blob> LargeRequests::read_sealed(const store::ReadBody& request, const Ca
   const uint64_t size = std::min(plain, part.size - number * plain);
   const replica::ReadChunk wanted{
       {request.shard, part.body, number}, 0, size + shard::kSealTagBytes};
-  DRUMLIN_ASSIGN(const Blob bytes, bodies_.read(wanted, call.deadline, request.count));
+  const bool in_part = within > 0 || request.count < size;
+  DRUMLIN_ASSIGN(const Blob bytes, bodies_.read(wanted, call.deadline, request.count, in_part));
   std::optional<std::string> opened;
   run_cpu(runtime_, bytes.size(), [&] {
     opened = encryption::decrypt_chunk(request.data_key, part.nonce(), number, bytes.view());

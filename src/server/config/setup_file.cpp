@@ -283,15 +283,34 @@ class SetupReader {
 
   // The node checks the values.
   Result<std::string> remote(const std::string& /*name*/, const toml::table& table) const {
-    DRUMLIN_TRY(
-        only(table, {"kind", "urls", "user", "user_env", "user_file", "secret", "secret_env",
-                     "secret_file", "tenants", "bucket", "prefix", "region", "bytes_per_s",
-                     "storage_class", "restore_required", "topic", "sasl", "plain"}));
+    DRUMLIN_TRY(only(table, {"kind",
+                             "urls",
+                             "user",
+                             "user_env",
+                             "user_file",
+                             "secret",
+                             "secret_env",
+                             "secret_file",
+                             "tenants",
+                             "bucket",
+                             "prefix",
+                             "region",
+                             "bytes_per_s",
+                             "storage_class",
+                             "restore_required",
+                             "topic",
+                             "sasl",
+                             "plain",
+                             "role",
+                             "no_tags",
+                             "session_token",
+                             "session_token_env",
+                             "session_token_file"}));
     if (!table.contains("kind") || !table.contains("urls"))
       return wrong(table, "a remote needs kind and urls");
     boost::json::object out;
     for (const char* const name : {"kind", "user", "secret", "bucket", "prefix", "region",
-                                   "storage_class", "topic", "sasl"}) {
+                                   "storage_class", "topic", "sasl", "role", "session_token"}) {
       DRUMLIN_ASSIGN(const auto value, sourced_text(table, name));
       if (value) out[name] = *value;
     }
@@ -299,7 +318,7 @@ class SetupReader {
       DRUMLIN_ASSIGN(const auto list, names(table, name));
       if (list) out[name] = boost::json::value_from(*list);
     }
-    for (const char* const name : {"restore_required", "plain"}) {
+    for (const char* const name : {"restore_required", "plain", "no_tags"}) {
       DRUMLIN_ASSIGN(const auto value, flag(table, name));
       if (value) out[name] = *value;
     }

@@ -64,6 +64,9 @@ struct LargeBody {
   bool operator==(const LargeBody&) const = default;
 
   bool coded() const { return coding.attempt != 0; }
+  uint64_t size_of_chunk(uint32_t n) const {
+    return n + 1 < crcs.size() ? chunk_bytes : size - (uint64_t{n} * chunk_bytes);
+  }
   // Has it as many chunks as it should?
   bool sound() const;
   // What clients see of `size`. The chunks of an encrypted object end with a tag each.

@@ -17,6 +17,32 @@ namespace drumlin::shard {
 inline constexpr std::string_view kRemotesBucket = "~.remotes";
 inline constexpr std::string_view kAllTenants = "*";
 
+// What an S3 server did when it was last tried (remote/abilities.h). The defaults assume nothing.
+struct Abilities {
+  enum class Versions : uint8_t {
+    kUnknown = 0,
+    kNone = 1,
+    kKept = 2,
+    kIdsOnly = 3,  // answers have version ids, but a request cannot name one
+  };
+  enum class Answer : uint8_t { kNotTried = 0, kYes = 1, kNo = 2 };
+  Answer writes = Answer::kNotTried;
+  Answer tags = Answer::kNotTried;
+  Answer verifies_md5 = Answer::kNotTried;  // it refuses objects and parts with a wrong Content-MD5
+  Versions versions = Versions::kUnknown;
+  bool virtual_hosts = false;  // the bucket must be in the host name
+  std::string region = {};
+
+  bool operator==(const Abilities&) const = default;
+  void fields(auto& a) { a(writes, tags, verifies_md5, versions, virtual_hosts, region); }
+};
+constexpr bool is_valid(Abilities::Versions versions) {
+  return versions <= Abilities::Versions::kIdsOnly;
+}
+constexpr bool is_valid(Abilities::Answer answer) {
+  return answer <= Abilities::Answer::kNo;
+}
+
 struct Remote {
   enum class Kind : uint8_t { kBucket = 0, kTier = 1, kKafka = 2, kNats = 3 };
   std::string name;
@@ -40,6 +66,10 @@ struct Remote {
   std::string source_bucket = {};  // for which `mc replicate add` has created it
   std::string storage_class = {};  // of a tier's objects
   bool restore_required = false;   // of a tier: clients must call RestoreObject before they read
+  std::string session_token = {};  // of temporary keys; as secret as `secret`
+  std::string role = {};           // in place of keys: each node assumes it with its web identity
+  bool omits_tags = false;         // of a destination: copies get no tags
+  Abilities abilities = {};
 
   // Of brokers.
   std::string topic = {};   // or subject
@@ -48,10 +78,18 @@ struct Remote {
 
   bool operator==(const Remote&) const = default;
   bool is_broker() const { return kind == Kind::kKafka || kind == Kind::kNats; }
+  void clear_secrets() {
+    secret.clear();
+    session_token.clear();
+  }
   void fields(auto& a) {
     a(name, kind, id, urls, user, secret, tenants, paused, removed, bucket, prefix, region);
     a(bytes_per_s, source_bucket, storage_class, restore_required, topic, sasl, plain_nats);
     a.added(1, owner);
+    a.added(2, session_token);
+    a.added(3, role);
+    a.added(4, omits_tags);
+    a.added(5, abilities);
   }
 };
 constexpr bool is_valid(Remote::Kind kind) {

@@ -59,11 +59,16 @@ Status take_flags(const RemoteCommand& command, json::object& out) {
   for (const auto& [name, text] : command.texts) {
     if (text) out[name] = *text;
   }
-  if (optional_text(out, "secret") == "-") {
+  // Keys and a role replace each other.
+  const auto gives = [&](const char* name) { return !command.texts.at(name).value_or("").empty(); };
+  if (gives("role") && !gives("user")) out.erase("user");
+  if (gives("user") && !gives("role")) out.erase("role");
+  for (const char* const name : {"secret", "session_token"}) {
+    if (optional_text(out, name) != "-") continue;
     std::string line;
-    for (int c = std::getchar(); c != EOF && c != '\n' && c != '\r'; c = std::getchar())
+    for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar())
       line += static_cast<char>(c);
-    out["secret"] = line;
+    out[name] = line.substr(0, line.find('\r'));
   }
   if (command.tenants) {
     std::vector<std::string> tenants = *command.tenants;
@@ -71,6 +76,7 @@ Status take_flags(const RemoteCommand& command, json::object& out) {
     out["tenants"] = json::value_from(tenants);
   }
   if (command.restore_required) out["restore_required"] = *command.restore_required;
+  if (command.no_tags) out["no_tags"] = *command.no_tags;
   if (command.plain) out["plain"] = *command.plain;
   if (!command.bytes_per_s) return {};
   const auto bytes = server::parse_bytes(*command.bytes_per_s);
@@ -82,11 +88,38 @@ Status take_flags(const RemoteCommand& command, json::object& out) {
 // Flags are visible to the other users of the machine.
 void take_keys_from_environment(json::object& out) {
   const std::string_view kind = optional_text(out, "kind");
-  if ((kind != "bucket" && kind != "tier") || out.contains("user") || out.contains("secret"))
+  if ((kind != "bucket" && kind != "tier") || out.contains("role") || out.contains("user") ||
+      out.contains("secret"))
     return;
   auto environment = host::environment();
+  if (environment["AWS_ACCESS_KEY_ID"].empty() && !environment["AWS_ROLE_ARN"].empty()) {
+    out["role"] = environment["AWS_ROLE_ARN"];
+    return;
+  }
+  if (!out.contains("session_token")) out["session_token"] = environment["AWS_SESSION_TOKEN"];
   out["user"] = environment["AWS_ACCESS_KEY_ID"];
   out["secret"] = environment["AWS_SECRET_ACCESS_KEY"];
+}
+
+std::string abilities_in_words(const json::object& abilities) {
+  std::vector<std::string> out{"region " + name_for_terminal(text_in(abilities, "region"))};
+  if (optional_flag(abilities, "virtual_hosts")) out.emplace_back("bucket in the host name");
+  const auto add = [&](const char* name, const char* yes, const char* no) {
+    if (abilities.contains(name)) out.emplace_back(optional_flag(abilities, name) ? yes : no);
+  };
+  add("writes", "takes writes", "refuses writes");
+  add("tags", "takes tags", "refuses tags");
+  add("verifies_md5", "verifies checksums", "verifies no checksums");
+  if (const std::string_view versions = optional_text(abilities, "versions"); !versions.empty())
+    out.emplace_back(versions == "kept" ? "keeps versions" : "keeps no versions");
+  return fmt::format("  when last tried: {}\n", join(out, ", "));
+}
+
+void print_findings(const json::object& done) {
+  if (const json::value* const abilities = done.if_contains("abilities"))
+    fmt::print("{}", abilities_in_words(abilities->as_object()));
+  for (const json::value& each : optional_list(done, "warnings"))
+    fmt::print(stderr, "warning: {}\n", name_for_terminal(std::string(each.as_string())));
 }
 
 std::string place_of(const json::object& settings) {
@@ -118,6 +151,12 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
                    ask_json(runtime, settings, "PUT", target, json::serialize(wanted)));
     fmt::print("{} {} {}\n", command.of_tier ? "tier" : "remote", command.name,
                text_in(done, "outcome"));
+    print_findings(done);
+    if (!optional_text(wanted, "session_token").empty()) {
+      fmt::print(stderr,
+                 "warning: these keys are temporary. Set new ones before they expire, or use a "
+                 "permanent key or --role\n");
+    }
     return {};
   });
 }
@@ -128,15 +167,14 @@ int run_admin_remote_change(const Settings& settings, const std::string& name,
     const std::string path = path_of_remote(name);
     DRUMLIN_ASSIGN(const json::object now, get_remote(runtime, settings, name, of_tier));
     const bool removes = task == "remove";
-    DRUMLIN_TRY(
-        ask_json(runtime, settings, removes ? "DELETE" : "POST", removes ? path : path + "/" + task)
-            .status());
+    DRUMLIN_ASSIGN(const json::object done, ask_json(runtime, settings, removes ? "DELETE" : "POST",
+                                                     removes ? path : path + "/" + task));
     if (task != "check") {
       fmt::print("{} {}d\n", name, task);
       return {};
     }
-    fmt::print("{} {}\n", name,
-               now.contains("tier") ? "works" : "answers and accepts the keys; no write was tried");
+    fmt::print("{} {}\n", name, now.contains("tier") ? "works" : "answers and accepts the keys");
+    print_findings(done);
     if (now.contains("error"))
       fmt::print("  last error: {}\n", name_for_terminal(text_in(now, "error")));
     return {};
@@ -192,6 +230,9 @@ std::string remotes_in_words(const json::array& remotes) {
                     count_in(remote, "failed"), settings ? place_of(settings->as_object()) : "-");
     if (const uint64_t limit = settings ? optional_count(*settings, "bytes_per_s") : 0)
       out += fmt::format("  limited to {} per second\n", format_bytes(limit));
+    if (settings != nullptr && optional_flag(*settings, "no_tags")) out += "  copies get no tags\n";
+    if (const json::value* const abilities = remote.if_contains("abilities"))
+      out += abilities_in_words(abilities->as_object());
     if (const json::value* const tier = remote.if_contains("tier")) {
       out += fmt::format("  stores {} in {}; {} wait to be moved; {} to be deleted\n",
                          format_bytes(count_in(*tier, "bytes")),

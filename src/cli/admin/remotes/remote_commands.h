@@ -21,6 +21,7 @@ struct RemoteCommand {
   std::optional<std::string> bytes_per_s;
   std::optional<bool> restore_required;
   std::optional<bool> plain;
+  std::optional<bool> no_tags;
   bool no_check = false;
 };
 

@@ -1,4 +1,4 @@
-#include "oidc/proxy.h"
+#include "proxy/proxy.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "http/reader.h"
 #include "http/url.h"
 
-namespace drumlin::oidc {
+namespace drumlin {
 namespace {
 
 constexpr size_t kMaxProxyHeadBytes = 32 << 10;
@@ -76,6 +76,18 @@ Result<Proxy> Proxy::parse(std::string_view url, const std::vector<std::string>&
   return out;
 }
 
+Result<std::optional<Proxy>> Proxy::choose(std::string_view setting,
+                                           std::vector<std::string> exceptions,
+                                           std::string_view variable, std::string no_proxy) {
+  const bool is_optional = setting.empty();
+  if (is_optional ? variable.empty() : setting == "none") return std::optional<Proxy>();
+  if (is_optional)
+    exceptions.insert(exceptions.end(), {std::move(no_proxy), "localhost", "127.0.0.0/8", "::1"});
+  DRUMLIN_ASSIGN(Proxy out, parse(is_optional ? variable : setting, exceptions));
+  out.is_optional = is_optional;
+  return std::optional(std::move(out));
+}
+
 bool Proxy::serves(const Endpoint& to) const {
   return std::ranges::none_of(exceptions,
                               [&](const std::string& each) { return exception_covers(each, to); });
@@ -83,10 +95,15 @@ bool Proxy::serves(const Endpoint& to) const {
 
 Result<std::unique_ptr<Stream>> Proxy::tunnel(Network& network, const Endpoint& to,
                                               Instant deadline) const {
+  return tunnel(network.connect(endpoint, deadline), to, deadline);
+}
+
+Result<std::unique_ptr<Stream>> Proxy::tunnel(Result<std::unique_ptr<Stream>> connected,
+                                              const Endpoint& to, Instant deadline) const {
   const auto failed = [&](const Status& why) {
     return Status(Code::kUnavailable, "the proxy " + endpoint.to_string() + ": " + why.to_string());
   };
-  auto stream = network.connect(endpoint, deadline);
+  auto stream = std::move(connected);
   if (!stream.ok()) return failed(stream.status());
   (*stream)->set_read_deadline(deadline);
   (*stream)->set_write_deadline(deadline);
@@ -97,4 +114,4 @@ Result<std::unique_ptr<Stream>> Proxy::tunnel(Network& network, const Endpoint& 
   return stream;
 }
 
-}  // namespace drumlin::oidc
+}  // namespace drumlin
