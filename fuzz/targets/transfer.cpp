@@ -6,6 +6,7 @@
 #include "transfer/listing.h"
 #include "transfer/mirror/hints.h"
 #include "transfer/mirror/journal.h"
+#include "transfer/route.h"
 #include "transfer/text.h"
 
 namespace drumlin::fuzz {
@@ -57,6 +58,16 @@ void s3_answers(std::string_view input) {
                   url->endpoint);
   }
   (void)transfer::parse_time(input);
+  // A server's answer must not put anything but a name into a host or a header.
+  http::Client::Response moved{{}, std::string(input)};
+  moved.head.status = 301;
+  if (input.find_first_of(std::string_view("\r\n\0", 3)) == std::string_view::npos)
+    moved.head.headers.set("x-amz-bucket-region", input);
+  const transfer::Route route =
+      transfer::route_after({{"s3.us-east-1.cloud.test", 443}, "us-east-1"}, /*https=*/true, "b",
+                            transfer::Refusal::of("", "GET", moved, WallTime()));
+  DRUMLIN_CHECK((route.region + route.endpoint.host).find_first_of(" /@\r\n") == std::string::npos);
+  (void)transfer::may_follow({"s3.cloud.test", 443}, route.endpoint);
 }
 
 }  // namespace drumlin::fuzz

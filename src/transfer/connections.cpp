@@ -16,7 +16,8 @@ constexpr Duration kLeastSilenceIfReused = 2s;
 
 // An error page of the proxy itself, such as 407, or 502 for a name that it cannot resolve.
 bool is_from_proxy(const http::Client::Response& response) {
-  return response.head.status >= 400 && !response.head.headers.has("x-amz-request-id") &&
+  return response.head.status >= 400 && response.head.status != 404 &&
+         !response.head.headers.has("x-amz-request-id") &&
          response.body.find("<Error") == std::string::npos;
 }
 
@@ -63,7 +64,7 @@ Result<http::Client::Response> Connections::send(const Endpoint& to, http::Reque
   std::unique_ptr<http::Client> connection = take(to, via, reads);
   auto response = connection->request(head, body, options);
   if (response.ok() && via != nullptr && !remote_.is_https() && is_from_proxy(*response) &&
-      (response->head.status == 407 || !has_answered_)) {
+      (response->head.status == 407 || !proxy_has_worked_)) {
     response = Status(Code::kUnavailable, fmt::format("it answers {}", response->head.status));
   }
   if (!response.ok()) {
@@ -73,6 +74,7 @@ Result<http::Client::Response> Connections::send(const Endpoint& to, http::Reque
     return response.status().with_context("through the proxy " + via->endpoint.to_string());
   }
   has_answered_ = true;
+  if (via != nullptr) proxy_has_worked_ = true;
   if (reads) usual_wait_ = std::max(response->waited, usual_wait_ * 7 / 8);
   // After a 5xx status, a new connection may reach another node of the server.
   if (response->head.status < 500 && via == proxy_for(to))

@@ -40,6 +40,7 @@ class Connections {
   std::map<Endpoint, std::vector<Idle>> idle_;  // the most recent last
   Duration usual_wait_{};                       // the longest of the last few, for a read
   bool avoids_proxy_ = false;                   // an optional one
+  bool proxy_has_worked_ = false;
   bool has_answered_ = false;
 };
 

@@ -12,6 +12,7 @@ namespace drumlin::transfer {
 namespace {
 
 constexpr Duration kAskAgainAfter = 1s;
+constexpr Duration kEarlyRenewalTime = 3s;
 
 Remote as_token_service(Remote remote) {
   remote.api = Remote::Api::kTokenService;
@@ -63,6 +64,8 @@ Result<Keys> WebIdentity::keys(Instant deadline) {
     return Status(Code::kUnavailable, "no keys from " + service_.url() + " in time");
   const Mutex::Guard guard(renewing_, Mutex::Adopt{});
   if (clock.now() >= renew_at_) {
+    // The caller must keep time for its own request, if the present keys allow that.
+    if (clock.now() < expires_) deadline = std::min(deadline, after(clock, kEarlyRenewalTime));
     failure_ = renew(deadline);
     if (!failure_.ok()) renew_at_ = after(clock, kAskAgainAfter);
   }

@@ -82,7 +82,8 @@ class ServicesDrill {
     config_.own_keys = !config_.own_keys;
     config_.log_level = "info";
     // The proxy of the environment may be meant for other programs, and must not stop the node.
-    config_.client_variables["HTTPS_PROXY"] = (client_.rng.chance(1, 2) ? "http://" : "socks5://") + address;
+    config_.client_variables["HTTPS_PROXY"] =
+        (client_.rng.chance(1, 2) ? "http://" : "socks5://") + address;
     client_.restart(node_);
   }
 

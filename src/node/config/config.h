@@ -69,7 +69,7 @@ struct Config {
   // Not settings.
   // The environment's variables for clients of other servers: *_PROXY and AWS_*.
   std::map<std::string, std::string> client_variables;
-  std::string kv_path;      // directory of the engine's files on this machine (rocksdb)
+  std::string kv_path;  // directory of the engine's files on this machine (rocksdb)
   // Bodies stay in the log only while their entries are this percentage of it: wal::Wal::lend().
   uint32_t write_once_percent = 87;
   // Whether the replicas of a new cluster move by themselves. False for simulated plans whose
