@@ -6,7 +6,7 @@
 #include "transfer/listing.h"
 #include "transfer/mirror/hints.h"
 #include "transfer/mirror/journal.h"
-#include "transfer/route.h"
+#include "transfer/requests/route.h"
 #include "transfer/text.h"
 
 namespace drumlin::fuzz {
@@ -67,7 +67,7 @@ void s3_answers(std::string_view input) {
       transfer::route_after({{"s3.us-east-1.cloud.test", 443}, "us-east-1"}, /*https=*/true, "b",
                             transfer::Refusal::of("", "GET", moved, WallTime()));
   DRUMLIN_CHECK((route.region + route.endpoint.host).find_first_of(" /@\r\n") == std::string::npos);
-  (void)transfer::may_follow({"s3.cloud.test", 443}, route.endpoint);
+  (void)transfer::may_follow({"s3.cloud.test", 443}, route);
 }
 
 }  // namespace drumlin::fuzz

@@ -153,10 +153,16 @@ Status TrialObject::try_as_destination(Trial& out) {
     return {};
   }
   out.abilities.writes = Answer::kYes;
-  out.abilities.tags = answer_of(with_tags.ok());
-  if (!with_tags.ok() && !remote_.omits_tags) {
-    out.warnings.push_back(fmt::format("objects with tags will fail ({}). {}",
-                                       with_tags.status().message(), how_to_omit_tags(remote_)));
+  Status keeps_tags = with_tags.status();
+  // Some servers accept the header, and ignore it.
+  if (const auto read = send(server_.request("GET", name_, {}, "tagging="));
+      keeps_tags.ok() && read.is(Code::kUnsupported)) {
+    keeps_tags = read.status();
+  }
+  out.abilities.tags = answer_of(keeps_tags.ok());
+  if (!keeps_tags.ok() && !remote_.omits_tags) {
+    out.warnings.push_back(fmt::format("tags cannot be copied ({}). {}", keeps_tags.message(),
+                                       how_to_omit_tags(remote_)));
   }
   std::string marker;
   const Result<Versions> versions = remove(version_in(*stored), marker);

@@ -61,13 +61,26 @@ Status check_predecessor(Context& c, const TierReader& reader, const shard::Remo
   return {};
 }
 
+// What a trial could not find out stays as it was known.
+shard::Abilities updated(const shard::Remote& remote, shard::Abilities found) {
+  const shard::Abilities& known = remote.abilities;
+  if (found.tags == shard::Abilities::Answer::kNotTried) found.tags = known.tags;
+  // A tier whose versioning is suspended still has the versions from before.
+  if (found.versions == shard::Abilities::Versions::kUnknown ||
+      (remote.kind == Kind::kTier && known.versions == shard::Abilities::Versions::kKept)) {
+    found.versions = known.versions;
+  }
+  return found;
+}
+
 // Sets the remote's abilities, and returns the warnings.
 Result<std::vector<std::string>> try_remote(Context& c, shard::Remote& remote, bool dry_run) {
   shard::Remote unknown = remote;
-  unknown.abilities = {};
+  unknown.abilities = {.may_be_bucket_host = true};
   const EntryPtr entry = Entry::of(c, unknown, 1);
   const Instant deadline = after(c.runtime.clock(), kCheckTime);
   const auto attempt = [&]() -> Result<std::vector<std::string>> {
+    recall_named_servers(c, *entry);
     if (entry->publisher || (dry_run && remote.kind == Kind::kBucket)) {
       DRUMLIN_TRY(entry->publisher ? entry->publisher->check() : entry->server->probe(deadline));
       if (!dry_run) DRUMLIN_TRY(store_named_servers(c, *entry));
@@ -76,7 +89,7 @@ Result<std::vector<std::string>> try_remote(Context& c, shard::Remote& remote, b
     DRUMLIN_ASSIGN(Trial trial, try_s3_server(c, unknown, *entry->server, deadline));
     if (remote.kind == Kind::kTier)
       DRUMLIN_TRY(check_has_bodies(c, remote, *entry->server, c.deadline()));
-    remote.abilities = std::move(trial.abilities);
+    remote.abilities = updated(remote, std::move(trial.abilities));
     return std::move(trial.warnings);
   };
   auto warnings = attempt();
@@ -191,9 +204,14 @@ Status settle_record(Context& c, shard::Remote& remote, const shard::Remote* old
     letter = letter >= 'a' && letter <= 'z' ? static_cast<char>(letter - 'a' + 'A') : letter;
   if (!remote.prefix.empty() && !remote.prefix.ends_with('/')) remote.prefix += '/';
   remote.removed = false;
-  const bool is_same_server =
-      old != nullptr && remote.urls == old->urls && remote.region == old->region;
-  remote.abilities = is_same_server ? old->abilities : shard::Abilities();
+  // All nodes must address the bucket alike.
+  remote.abilities = {.may_be_bucket_host = !remote.is_broker() &&
+                                            c.router.require_level(shard::kRemoteAbilities).ok()};
+  if (old != nullptr && remote.urls == old->urls) remote.abilities = old->abilities;
+  if (old != nullptr && remote.region != old->region && !remote.abilities.region.empty() &&
+      !remote.region.empty()) {
+    remote.abilities.region = remote.region;
+  }
   remote.paused = old != nullptr && old->paused;
   remote.owner = old != nullptr ? old->owner : c.router.site().known().record.owner;
   if (old == nullptr) {
@@ -306,8 +324,11 @@ Result<ChangeOutcome> check_again(Context& c, store::ChangeRemote& request, cons
   DRUMLIN_ASSIGN(warnings, try_remote(c, request.remote, only_looks || !is_ours));
   DRUMLIN_TRY(check_apart(c, old.record, true));
   if (only_looks || request.remote == old.record) return ChangeOutcome::kUnchanged;
-  if (const Status stored = store_record(c, request.remote, old.version); !stored.ok())
-    warnings.push_back("what it can do was not stored: " + stored.message());
+  Status stored = needs_all_nodes_upgraded(request.remote)
+                      ? c.router.require_level(shard::kRemoteAbilities)
+                      : Status();
+  if (stored.ok()) stored = store_record(c, request.remote, old.version);
+  if (!stored.ok()) warnings.push_back("what it can do was not stored: " + stored.message());
   return ChangeOutcome::kUnchanged;
 }
 

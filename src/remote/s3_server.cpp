@@ -66,6 +66,7 @@ transfer::Remote endpoint_of(Runtime& runtime, const shard::Remote& remote,
     out.region = remote.region;
   }
   out.virtual_hosts = remote.abilities.virtual_hosts;
+  out.may_be_bucket_host = remote.abilities.may_be_bucket_host;
   return out;
 }
 

@@ -119,7 +119,11 @@ void add_error(RemoteState& state, const TierReader& reader) {
   if (is_tier && state.failed > 0) {
     state.remedy =
         "bring the tier's object back from a copy, or write the object again; the log names each "
-        "such object, and all are checked once a day";
+        "such object, and all are checked once in tiers.check_days";
+  } else if (!remote.role.empty() && state.error.find("cannot be assumed") != std::string::npos) {
+    state.remedy =
+        "check the token in remotes.web_identity_token_file on each node, and that the role "
+        "trusts it";
   } else if (!state.error.empty()) {
     state.remedy = fmt::format(
         "start its server, or correct it with `drumlin admin {1} set {0}`, and try it with "

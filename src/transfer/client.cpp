@@ -155,22 +155,56 @@ Result<Response> Client::list_one(const Request& request, const Route& route, co
   return attempt(list, route, keys, hex(sha256("")));
 }
 
+// Whether a listing by this route is about the bucket. It corrects the route's region and endpoint.
+// Fails if the server gives no definite answer.
+Result<bool> Client::finds_bucket(const Request& request, Route& route, const Keys& keys) {
+  for (int corrections = 0; corrections < kMaxCorrections; ++corrections) {
+    const auto answer = list_one(request, route, keys);
+    if (!answer.ok()) return no_answer(request, route, answer.status());
+    if (answer->head.status == 200) return parse_xml(answer->body, "ListBucketResult").ok();
+    const Refusal refusal = Refusal::of(url(), "GET", *answer, runtime_.clock().wall());
+    if (refusal.failure.is(Code::kUnavailable) || refusal.failure.is(Code::kIo))
+      return refusal.failure;
+    const Route next = route_after(route, remote_.is_https(), request.bucket, refusal);
+    if (next == route || !may_follow(remote_.endpoint, next))
+      return !route.virtual_hosts && refusal.code == "NoSuchBucket";
+    route = next;
+  }
+  return false;
+}
+
 // A server that knows no virtual hosts would take the key for a bucket, so only a listing is tried.
 void Client::try_virtual_hosts(const Request& request, Route route, const Keys& keys) {
   route.virtual_hosts = true;
   if (host_kind(route.endpoint.host) != HostKind::kName ||
-      host_kind(route.endpoint_for(request.bucket).host) != HostKind::kName) {
+      host_kind(route.endpoint_for(request.bucket).host) != HostKind::kName ||
+      route.endpoint_for(request.bucket) == route.endpoint) {
     return;
   }
-  auto answer = list_one(request, route, keys);
-  if (answer.ok() && answer->head.status == 400) {
-    route = route_after(route, remote_.is_https(), request.bucket,
-                        Refusal::of({}, "GET", *answer, runtime_.clock().wall()));
-    answer = list_one(request, route, keys);
-  }
+  const Result<bool> found = finds_bucket(request, route, keys);
   Bucket& state = state_of(request.bucket);
-  if (answer.ok() && answer->head.status < 500) state.is_style_known = true;
-  if (answer.ok() && parse_xml(answer->body, "ListBucketResult").ok()) state.route = route;
+  if (found.ok()) state.is_style_known = true;
+  if (found.ok() && *found) state.route = route;
+}
+
+// The host of a bucket accepts paths too, but takes the bucket's name for a part of the key. So the
+// style must be known before any other request.
+Status Client::settle_style(const Request& request, const Keys& keys) {
+  if (!is_s3() || !remote_.may_be_bucket_host || remote_.virtual_hosts || request.bucket.empty() ||
+      !remote_.endpoint.host.starts_with(request.bucket + ".") ||
+      state_of(request.bucket).is_style_known) {
+    return {};
+  }
+  for (const bool virtual_hosts : {false, true}) {
+    Route route{remote_.endpoint, route_of(request.bucket).region, virtual_hosts};
+    DRUMLIN_ASSIGN(const bool found, finds_bucket(request, route, keys));
+    if (!found) continue;
+    state_of(request.bucket) = {route, /*is_style_known=*/true};
+    return {};
+  }
+  return {Code::kPermissionDenied,
+          fmt::format("{} does not list the bucket {}: check the keys, and allow s3:ListBucket",
+                      url(), printable(request.bucket))};
 }
 
 // Fails for a redirect that is not followed.
@@ -184,7 +218,7 @@ Status Client::learn_route(const Request& request, const Route& used, const Keys
       refusal.endpoint = Refusal::of({}, "GET", *listed, runtime_.clock().wall()).endpoint;
   }
   const Route next = route_after(used, https, request.bucket, refusal);
-  if (next != used && may_follow(remote_.endpoint, next.endpoint)) {
+  if (next != used && may_follow(remote_.endpoint, next)) {
     state_of(request.bucket).route = next;
     if (!refusal.is_redirect) remote_.region = next.region;
     return {};
@@ -193,14 +227,12 @@ Status Client::learn_route(const Request& request, const Route& used, const Keys
     const std::string place =
         next.endpoint != used.endpoint ? Url{next.endpoint, https}.to_string() : refusal.endpoint;
     return {Code::kInvalidArgument,
-            fmt::format("{} redirects to {}. Keys follow only within its domain and protocol: give "
+            fmt::format("{} redirects to {}. Keys follow only to another region of that name: give "
                         "the endpoint of the bucket",
                         url(), place.empty() ? "a place that it does not name" : printable(place))};
   }
-  const bool may_be_style = refusal.failure.is(Code::kPermissionDenied) ||
-                            refusal.failure.is(Code::kInvalidArgument) ||
-                            (refusal.failure.is(Code::kNotFound) && request.key.empty() &&
-                             used.endpoint.host.starts_with(request.bucket + "."));
+  const bool may_be_style =
+      refusal.failure.is(Code::kPermissionDenied) || refusal.failure.is(Code::kInvalidArgument);
   if (may_be_style && !request.bucket.empty() && !used.virtual_hosts &&
       !state_of(request.bucket).is_style_known) {
     try_virtual_hosts(request, used, keys);
@@ -242,6 +274,11 @@ Result<Response> Client::send(const Request& given, std::string* error_code) {
   DRUMLIN_TRY(await_turn({}, request.deadline));
   for (int corrections = 0;;) {
     DRUMLIN_ASSIGN(const Keys keys, this->keys(request.deadline));
+    if (Refusal unsettled{settle_style(request, keys)}; !unsettled.failure.ok()) {
+      const std::optional<Duration> pause = retries.pause_after(unsettled, kAttemptsIfUnknown);
+      if (pause && await_turn(after(runtime_.clock(), *pause), request.deadline).ok()) continue;
+      return unsettled.failure;
+    }
     if (request.guard) DRUMLIN_TRY(request.guard());
     const Route route = route_of(request.bucket);
     auto response = attempt(request, route, keys, body_sha256);

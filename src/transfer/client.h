@@ -8,7 +8,7 @@
 // (add_request_id). When the server asks for fewer requests, all fibers pause.
 //
 // Each bucket has a route (route.h), which follows the server's answers: to another region, to
-// another endpoint in the same domain, and from paths to virtual hosts.
+// that region's endpoint, and from paths to virtual hosts.
 //
 // Error messages name the endpoint and quote the server. Codes:
 //   kNotFound 404    kPermissionDenied 401, 403    kAlreadyExists 409    kFailedPrecondition 412
@@ -24,9 +24,9 @@
 #include <string>
 #include <string_view>
 
-#include "transfer/connections.h"
 #include "transfer/remote.h"
-#include "transfer/route.h"
+#include "transfer/requests/connections.h"
+#include "transfer/requests/route.h"
 
 namespace drumlin::transfer {
 
@@ -112,7 +112,9 @@ class Client {
                            std::string_view body_sha256);
   Result<Response> list_one(const Request& request, const Route& route, const Keys& keys);
   Status learn_route(const Request& request, const Route& used, const Keys& keys, Refusal refusal);
+  Result<bool> finds_bucket(const Request& request, Route& route, const Keys& keys);
   void try_virtual_hosts(const Request& request, Route route, const Keys& keys);
+  Status settle_style(const Request& request, const Keys& keys);
   Status no_answer(const Request& request, const Route& used, const Status& why);
 
   Runtime& runtime_;

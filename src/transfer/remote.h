@@ -29,6 +29,8 @@ struct Remote {
   std::shared_ptr<WebIdentity> web_identity;  // if set, it supplies the two above
   std::string region = "us-east-1";           // replaced if the server names another one
   bool virtual_hosts = false;                 // known to be needed; else they are tried if refused
+  // If the host begins with a bucket's name, a listing finds out whether it is that bucket's own.
+  bool may_be_bucket_host = false;
   std::optional<Proxy> proxy;
   // Per request; 12 take about half a minute. At most 3 until the server has answered once, so that
   // a wrong address fails quickly.

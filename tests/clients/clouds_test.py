@@ -156,6 +156,9 @@ class Abilities(WithClouds):
     def test_a_destination_that_refuses_version_ids(self) -> None:
         cloud = self.stand_in(versions="ids_only")
         self.replicate(cloud.url)
+        cloud.habits.slows_down = lambda request: request.method == "PUT"
+        self.assertIn("could not be written", self.drumlin("admin", "remote", "check", "far"))
+        cloud.habits.slows_down = lambda request: False
         self.check_that_older_versions_leave_the_copy_alone(lambda: cloud.content("k"))
 
     def test_an_import_gets_the_stored_bytes_of_a_compressed_object(self) -> None:
@@ -212,6 +215,20 @@ class Addresses(WithClouds):
         self.import_from("http://s3.cloud.test", http_proxy=cloud.url)
         self.assertEqual(len(keys_in(self.s3, "theirs")), 1)
 
+    def test_an_untried_address_of_the_bucket_itself_gets_the_right_keys(self) -> None:
+        cloud = self.stand_in(domain="s3.cloud.test")
+        self.start(settings=SETTINGS | {"remotes.proxy": cloud.url})
+        self.replicate("http://copies.s3.cloud.test", *KEYS, "--no-check")
+        self.s3.put_object(Bucket="source", Key="copy", Body=b"bytes")
+        self.await_status("copy")
+        self.assertEqual(list(cloud.objects), ["copy"])
+        self.add_tier("http://cold.s3.cloud.test", *KEYS, "--no-check")
+        self.drumlin("admin", "tier", "set", "COLD", "--bytes-per-s", "100MiB/s", "--no-check")
+        self.move_and_read()
+        self.kill_and_start(self.world.nodes[0])
+        self.assertTrue(read(self.s3, "data", "k") == content())
+        self.assertFalse([key for key in cloud.objects if key.startswith("cold/")])
+
     def test_tls_runs_through_a_tunnel(self) -> None:
         other = self.enterContext(World(1, {"cluster.shards": "1"}, tls=True))
         other.s3().create_bucket(Bucket="cold")
@@ -246,7 +263,8 @@ class Links(WithClouds):
             file, link.received, began = pathlib.Path(self.world.directory, key), 0, time.monotonic()
             subprocess.run([AWS, "s3", "cp", "--quiet", f"s3://data/{key}", file], check=True, timeout=500,
                            env=self.world.environment() | {"AWS_MAX_ATTEMPTS": "1"})
-            print(f"{key}: {link.received / size:.3f} times the bytes in {time.monotonic() - began:.0f} s", file=sys.stderr)
+            took = time.monotonic() - began
+            print(f"{key}: {link.received / size:.3f} times the bytes in {took:.0f} s", file=sys.stderr)
             self.assertTrue(file.read_bytes() == body)
             self.assertLess(link.received, 1.1 * size)
 
@@ -350,7 +368,7 @@ class RealGarage(WithClouds):
 
     def test_as_a_destination(self) -> None:
         theirs = self.garage.set_up("copies")
-        self.replicate(self.garage.url, *self.keys)
+        self.assertIn("--no-tags", self.replicate(self.garage.url, *self.keys))
         self.check_that_older_versions_leave_the_copy_alone(lambda: read(theirs, "copies", "k"))
 
     def test_as_a_destination_that_was_never_tried(self) -> None:

@@ -94,6 +94,14 @@ class FromMinio(WithRemotes):
         theirs.delete_object(**there, VersionId=new)
         await_same(2)
 
+    def test_an_upload_id_that_is_only_a_suffix_names_no_upload(self) -> None:
+        self.s3.create_bucket(Bucket="plain")
+        self.s3.put_object(Bucket="plain", Key="k", Body=b"stays")
+        for upload in (".null", ".11111111-2222-4333-8444-555555555555"):
+            for call in (self.s3.abort_multipart_upload, self.s3.list_parts):
+                self.refused("NoSuchUpload", call, Bucket="plain", Key="k", UploadId=upload)
+        self.assertEqual(read(self.s3, "plain", "k"), b"stays")
+
     def send(self, method: str, target: str, headers: Json, body: bytes = b"",
              key: tuple[str | None, str | None] = (None, None), unsigned: Json | None = None) -> tuple[int, str]:
         connection = http.client.HTTPConnection("127.0.0.1", self.world.nodes[0].s3_port, timeout=60)

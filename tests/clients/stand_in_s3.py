@@ -118,8 +118,9 @@ class StandIn:
                 with owner.lock:
                     reply = owner.answer(self.command, self.path, headers, body)
                 self.send_response(reply.status)
-                for name, value in {"x-amz-request-id": "1", "Content-Length": len(reply.body), **reply.headers}.items():
-                    self.send_header(name, str(value))
+                self.send_header("x-amz-request-id", "1")
+                for name, value in {"Content-Length": str(len(reply.body)), **reply.headers}.items():
+                    self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(b"" if self.command == "HEAD" else reply.body)
 

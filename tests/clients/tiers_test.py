@@ -164,10 +164,16 @@ class Objects(WithTiers):
         self.start(settings=SETTINGS)
         self.add("tier", "COLD", self.minio, "versions")
         self.s3.create_bucket(Bucket="data")
-        self.move("k")
+        self.move("k", "later")
         self.s3.delete_object(Bucket="data", Key="k")
+        wait_for("one is left", lambda: len(self.theirs.list_object_versions(Bucket="versions")["Versions"]) == 1)
+        self.theirs.put_bucket_versioning(Bucket="versions", VersioningConfiguration={"Status": "Suspended"})
+        self.drumlin("admin", "tier", "check", "COLD")
+        self.s3.delete_object(Bucket="data", Key="later")
         wait_for("nothing is left",
-                 lambda: not {"Versions", "DeleteMarkers"} & set(self.theirs.list_object_versions(Bucket="versions")))
+                 lambda: "Versions" not in self.theirs.list_object_versions(Bucket="versions"))
+        markers = self.theirs.list_object_versions(Bucket="versions").get("DeleteMarkers", [])
+        self.assertEqual([each for each in markers if each["VersionId"] != "null"], [])
 
     def test_restore(self) -> None:
         self.start_with_tier("--restore-required")

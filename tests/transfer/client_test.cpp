@@ -114,13 +114,22 @@ TEST(S3Route, a_redirect_leads_to_the_endpoint_of_the_region) {
   EXPECT_EQ(host_after("10.0.0.1", ""), "10.0.0.1");
 }
 
-TEST(S3Route, keys_follow_only_within_the_domain) {
-  EXPECT_TRUE(may_follow({"s3.cloud.test", 443}, {"S3.eu-west-1.Cloud.test", 443}));
-  EXPECT_TRUE(may_follow({"10.0.0.1", 80}, {"10.0.0.1", 81}));
-  EXPECT_FALSE(may_follow({"10.0.0.1", 80}, {"11.0.0.1", 80}));
-  EXPECT_FALSE(may_follow({"s3.cloud.test", 443}, {"s3.othercloud.test", 443}));
-  EXPECT_FALSE(may_follow({"s3.cn-1.cloud.com.cn", 443}, {"s3.other.com.cn", 443}));
-  EXPECT_FALSE(may_follow({"minio", 80}, {"other.minio", 80}));
+TEST(S3Route, keys_follow_only_to_another_region_of_the_same_name) {
+  const auto follows = [](const char* named, const char* to) {
+    return may_follow({named, 443}, {{to, 444}, "north"});
+  };
+  for (const char* const to :
+       {"S3.eu-west-1.Cloud.test", "s3-eu-west-1.cloud.test", "s3.north.cloud.test"}) {
+    EXPECT_TRUE(follows("s3.cloud.test", to)) << to;
+    EXPECT_TRUE(follows("s3.us-east-1.cloud.test", to)) << to;
+  }
+  EXPECT_TRUE(follows("10.0.0.1", "10.0.0.1"));
+  EXPECT_FALSE(follows("10.0.0.1", "11.0.0.1"));
+  EXPECT_FALSE(follows("s3.cloud.test", "s3.othercloud.test"));
+  EXPECT_FALSE(follows("s3.cloud.test", "machine.cloud.test"));
+  EXPECT_FALSE(follows("s3.company.co.test", "stranger.co.test"));
+  EXPECT_FALSE(follows("s3.company.co.test", "s3.stranger-1.co.test"));
+  EXPECT_FALSE(follows("minio", "other.minio"));
 }
 
 TEST_F(S3Client, waits_as_long_as_the_server_asks_and_does_not_count_those_attempts) {

@@ -1,5 +1,5 @@
-// S3Habits: the ways in which real S3 servers differ, and those of the links to them. Each run draws
-// one set. They are no faults, so they also hold while the run is judged.
+// S3Habits: the ways in which real S3 servers differ, and those of the links to them. Each run
+// draws one set. They are no faults, so they also hold while the run is judged.
 #pragma once
 
 #include <cstddef>

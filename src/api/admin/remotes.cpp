@@ -131,7 +131,7 @@ json::object remote_json(const store::RemoteState& state) {
                    {"backlog_s", to_seconds(state.age)},
                    {"failed", state.failed}};
   if (state.exists) out["settings"] = remote_settings_json(remote);
-  if (remote.abilities != shard::Abilities()) out["abilities"] = abilities_json(remote.abilities);
+  if (!remote.abilities.region.empty()) out["abilities"] = abilities_json(remote.abilities);
   if (!state.error.empty()) {
     out["error"] = observe::json_safe(state.error);
     out["remedy"] = state.remedy;
@@ -160,7 +160,7 @@ Result<Response> answer_change(const AdminCall& call, store::ChangeRemote reques
                                               checks ? "RemoteNotUsable" : "InUse"}}));
   json::object out{{"name", done->remote.name},
                    {"outcome", kOutcomes.at(static_cast<size_t>(done->outcome))}};
-  if (done->remote.abilities != shard::Abilities())
+  if (!done->remote.abilities.region.empty())
     out["abilities"] = abilities_json(done->remote.abilities);
   json::array warnings;
   for (const std::string& each : done->warnings)

@@ -56,6 +56,7 @@ Result<transfer::Remote> other_remote(Runtime& runtime, const RemoteFlags& flags
     DRUMLIN_ASSIGN(const transfer::Url url, transfer::parse_url(address));
     transfer::Remote out;
     out.endpoint = url.endpoint;
+    out.may_be_bucket_host = true;
     // Earlier releases ignored the variables, so one that names another kind of proxy is no error.
     const auto proxy = Proxy::choose(
         {}, {}, url.https ? environment.https_proxy : environment.http_proxy, environment.no_proxy);

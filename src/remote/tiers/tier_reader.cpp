@@ -13,10 +13,10 @@ namespace {
 constexpr uint64_t kReadAheadBytes = 8U << 20U;  // of one request
 constexpr size_t kMaxAheadBytes = 64U << 20U;    // both of those that come, and of those that wait
 constexpr Duration kKeptFor = 5min;
-constexpr Duration kLeastPatience = 100ms;
+constexpr Duration kMinWait = 100ms;
 constexpr Duration kSilentAfter = 1s;
-constexpr size_t kMaxWaitingIfSilent = 8;
-constexpr uint32_t kMaxRetryFactor = 16;  // of Settings::first_retry
+constexpr size_t kMaxWaitingIfSilent = 24;  // two downloads by `aws s3 cp`, and some more
+constexpr uint32_t kMaxRetryFactor = 16;    // of Settings::first_retry
 
 }  // namespace
 
@@ -86,7 +86,7 @@ void TierReader::start_fetch(const shard::Relocation& row,
     coming_[{name, number}] = std::make_shared<Coming>();
     coming_bytes_ += body.size_of_chunk(number);
   }
-  const Duration patience = std::max(read.deadline - c_.runtime.clock().now(), kLeastPatience);
+  const Duration patience = std::max(read.deadline - c_.runtime.clock().now(), kMinWait);
   c_.runtime.spawn("tier fetch", [this, row, first = read.number, end, patience] {
     fetch(row, first, end, patience);
   });

@@ -94,7 +94,7 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
     if (begun.code != Code::kOk) return {};
     c.runtime.probe("tier.move_begun");
     DRUMLIN_ASSIGN(const auto stored, transfer::upload(tier.server->client(), what, body));
-    // Either shows that the server has hashed the same bytes. With some encryption the ETag differs.
+    // Either shows that the server has hashed the same bytes. Encryption can change the ETag.
     const bool is_proved = stored.etag == expected_etag ||
                            record.abilities.verifies_md5 == shard::Abilities::Answer::kYes;
     const uint32_t unproved = is_proved ? last_chunk(row.body) + 1 : 0;
@@ -196,12 +196,18 @@ Status delete_object(const Entry& tier, const std::string& name, std::string* co
   S3Server& server = *tier.server;
   const auto deleted = server.client().send(server.request("DELETE", name), code);
   const Versions versions = tier.record.abilities.versions;
-  const bool may_keep =
-      versions == Versions::kKept ||
-      (deleted.ok() && versions != Versions::kIdsOnly && !version_in(*deleted).empty());
-  if (!may_keep || (!deleted.ok() && !deleted.is(Code::kNotFound))) return deleted.status();
-  if (code != nullptr && *code == "NoSuchKey") code->clear();
-  return server.purge(name);
+  if (versions == Versions::kIdsOnly || (!deleted.ok() && !deleted.is(Code::kNotFound)))
+    return deleted.status();
+  if (versions == Versions::kKept || (deleted.ok() && !version_in(*deleted).empty())) {
+    if (code != nullptr && *code == "NoSuchKey") code->clear();
+    return server.purge(name);
+  }
+  if (!deleted.ok() || deleted->head.headers.get("x-amz-delete-marker") != "true")
+    return deleted.status();
+  // Versioning is suspended. Only an object from before has a version, and keys that may not look
+  // for it were enough so far.
+  const Status purged = server.purge(name);
+  return purged.is(Code::kPermissionDenied) ? Status() : purged;
 }
 
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {

@@ -33,8 +33,7 @@ std::optional<uint64_t> parse_in_unit(std::string_view text, Unit unit) {
     case Unit::kNone:
       return std::nullopt;
     case Unit::kBytesPerSecond:
-      if (text.ends_with("/s")) text.remove_suffix(2);
-      return parse_bytes(text);
+      return parse_rate(text);
     case Unit::kBytes:
       return parse_bytes(text);
     case Unit::kMilliseconds:
@@ -87,6 +86,11 @@ Result<uint64_t> parse_amount(std::string_view text, Unit unit, uint64_t max) {
   if (amount && *amount <= max) return *amount;
   return Status(Code::kInvalidArgument,
                 fmt::format("\"{}\" is {}", text, describe_wanted(unit, max)));
+}
+
+std::optional<uint64_t> parse_rate(std::string_view text) {
+  if (text.ends_with("/s")) text.remove_suffix(2);
+  return parse_bytes(text);
 }
 
 std::optional<uint64_t> parse_bytes(std::string_view text) {

@@ -22,5 +22,7 @@ Result<uint64_t> parse_amount(std::string_view text, Unit unit, uint64_t max);
 // Reads "10GiB", "1.5 TB", "500m" or "4096". "GB" is 10^9; "G", "Gi" and "GiB" are 2^30. Nothing
 // for any other text, and above 2^62.
 std::optional<uint64_t> parse_bytes(std::string_view text);
+// The same, and it may end in "/s".
+std::optional<uint64_t> parse_rate(std::string_view text);
 
 }  // namespace drumlin::server

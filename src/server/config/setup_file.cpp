@@ -323,7 +323,7 @@ class SetupReader {
       if (value) out[name] = *value;
     }
     if (const toml::node* const rate = table.get("bytes_per_s")) {
-      const auto bytes = parse_bytes(scalar_text(*rate).value_or(""));
+      const auto bytes = parse_rate(scalar_text(*rate).value_or(""));
       if (!bytes) return wrong(*rate, "bytes_per_s is a number, or a size such as \"50MiB\"");
       out["bytes_per_s"] = *bytes;
     }

@@ -31,10 +31,15 @@ struct Abilities {
   Answer verifies_md5 = Answer::kNotTried;  // it refuses objects and parts with a wrong Content-MD5
   Versions versions = Versions::kUnknown;
   bool virtual_hosts = false;  // the bucket must be in the host name
-  std::string region = {};
+  std::string region = {};     // empty: it was never tried
+  // It was not tried, and the address may be that of the bucket itself. Earlier releases have put
+  // the bucket into the path even so, and their objects must be found again.
+  bool may_be_bucket_host = false;
 
   bool operator==(const Abilities&) const = default;
-  void fields(auto& a) { a(writes, tags, verifies_md5, versions, virtual_hosts, region); }
+  void fields(auto& a) {
+    a(writes, tags, verifies_md5, versions, virtual_hosts, region, may_be_bucket_host);
+  }
 };
 constexpr bool is_valid(Abilities::Versions versions) {
   return versions <= Abilities::Versions::kIdsOnly;

@@ -79,7 +79,7 @@ Status take_flags(const RemoteCommand& command, json::object& out) {
   if (command.no_tags) out["no_tags"] = *command.no_tags;
   if (command.plain) out["plain"] = *command.plain;
   if (!command.bytes_per_s) return {};
-  const auto bytes = server::parse_bytes(*command.bytes_per_s);
+  const auto bytes = server::parse_rate(*command.bytes_per_s);
   if (!bytes) return wrong_flags("--bytes-per-s is a size, such as 50MiB; 0: no limit");
   out["bytes_per_s"] = *bytes;
   return {};

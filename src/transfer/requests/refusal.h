@@ -9,10 +9,10 @@
 namespace drumlin::transfer {
 
 struct Refusal {
-  Status failure;        // with the codes of client.h
-  std::string code;      // of the error document; may be empty
-  std::string region;    // in which the server wants the request signed; may be empty
-  std::string endpoint;  // where it says that the bucket is, as a URL or a host; may be empty
+  Status failure;             // with the codes of client.h
+  std::string code = {};      // of the error document; may be empty
+  std::string region = {};    // in which the server wants the request signed; may be empty
+  std::string endpoint = {};  // of the bucket, as a URL or a host; may be empty
   bool is_redirect = false;
   bool is_throttled = false;  // the server asks for fewer requests
   Duration retry_after{};

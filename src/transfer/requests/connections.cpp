@@ -1,4 +1,4 @@
-#include "transfer/connections.h"
+#include "transfer/requests/connections.h"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@ constexpr Duration kMaxIdleTime = 30s;
 // A write that dies on a connection may have been applied, so it takes only one that no server is
 // likely to have closed. Many do after 5 s.
 constexpr Duration kMaxIdleTimeForWrites = 4s;
-constexpr Duration kLeastSilenceIfReused = 2s;
+constexpr Duration kMinSilenceIfReused = 2s;
 
 // An error page of the proxy itself, such as 407, or 502 for a name that it cannot resolve.
 bool is_from_proxy(const http::Client::Response& response) {
@@ -60,7 +60,7 @@ Result<http::Client::Response> Connections::send(const Endpoint& to, http::Reque
   // The second attempt needs time too.
   const Duration left = options.head_deadline - runtime_.clock().now();
   options.silence_if_reused =
-      std::min({std::max(kLeastSilenceIfReused, 3 * usual_wait_), options.silence, left / 2 + 1ms});
+      std::min({std::max(kMinSilenceIfReused, 3 * usual_wait_), options.silence, left / 2 + 1ms});
   std::unique_ptr<http::Client> connection = take(to, via, reads);
   auto response = connection->request(head, body, options);
   if (response.ok() && via != nullptr && !remote_.is_https() && is_from_proxy(*response) &&

@@ -1,4 +1,4 @@
-#include "transfer/route.h"
+#include "transfer/requests/route.h"
 
 #include <algorithm>
 #include <vector>
@@ -24,13 +24,32 @@ std::vector<std::string> labels_of(const std::string& host) {
   return out;
 }
 
-// Regional names are SERVICE.REGION.DOMAIN, and a region is like "eu-west-1".
+// Like "eu-west-1".
+bool looks_like_region(std::string_view label) {
+  return label.find('-') != std::string_view::npos && label.back() >= '0' && label.back() <= '9';
+}
+
+// Of SERVICE.REGION.DOMAIN or SERVICE-REGION.DOMAIN. The last two labels are never a region.
+std::vector<std::string> without_region(const std::string& host, const std::string& region) {
+  std::vector<std::string> labels = labels_of(host);
+  if (labels.size() < 3) return labels;
+  const auto fits = [&](std::string_view text) {
+    return looks_like_region(text) || text == lower(region);
+  };
+  const auto found = std::find_if(labels.begin() + 1, labels.end() - 2, fits);
+  if (found != labels.end() - 2) {
+    labels.erase(found);
+  } else if (const auto [service, rest] = cut(labels.front(), '-'); fits(rest)) {
+    labels.front().resize(service.size());
+  }
+  return labels;
+}
+
+// Regional names are SERVICE.REGION.DOMAIN.
 Endpoint in_region(const Endpoint& endpoint, const std::string& region) {
   std::vector<std::string> labels = labels_of(endpoint.host);
   if (host_kind(endpoint.host) != HostKind::kName || labels.size() < 3) return endpoint;
-  const auto old = std::find_if(labels.begin() + 1, labels.end() - 2, [](const std::string& each) {
-    return each.find('-') != std::string::npos && each.back() >= '0' && each.back() <= '9';
-  });
+  const auto old = std::find_if(labels.begin() + 1, labels.end() - 2, looks_like_region);
   if (old == labels.end() - 2) {
     labels.insert(labels.begin() + 1, region);
   } else {
@@ -75,17 +94,11 @@ Route route_after(const Route& from, bool https, std::string_view bucket, const 
   return out;
 }
 
-bool may_follow(const Endpoint& named, const Endpoint& to) {
-  const std::vector<std::string> ours = labels_of(named.host);
-  const std::vector<std::string> theirs = labels_of(to.host);
-  if (ours == theirs) return true;
-  if (host_kind(named.host) != HostKind::kName || host_kind(to.host) != HostKind::kName)
+bool may_follow(const Endpoint& named, const Route& to) {
+  if (lower(named.host) == lower(to.endpoint.host)) return true;
+  if (host_kind(named.host) != HostKind::kName || host_kind(to.endpoint.host) != HostKind::kName)
     return false;
-  // Only the service and the region may differ, and never the last two labels.
-  const size_t kept = std::max<size_t>(ours.size(), 4) - 2;
-  return ours.size() >= kept && theirs.size() >= kept &&
-         std::equal(ours.rbegin(), ours.rbegin() + static_cast<std::ptrdiff_t>(kept),
-                    theirs.rbegin());
+  return without_region(named.host, to.region) == without_region(to.endpoint.host, to.region);
 }
 
 }  // namespace drumlin::transfer

@@ -1,4 +1,4 @@
-#include "transfer/refusal.h"
+#include "transfer/requests/refusal.h"
 
 #include <fmt/format.h>
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "transfer/refusal.h"
 #include "transfer/remote.h"
+#include "transfer/requests/refusal.h"
 
 namespace drumlin::transfer {
 
@@ -22,8 +22,8 @@ struct Route {
 // Where a refusal sends the client; `from` itself if it says nothing new.
 Route route_after(const Route& from, bool https, std::string_view bucket, const Refusal& refusal);
 
-// Whether keys that were given for `named` may be used at `to`: that is the same host, or a name in
-// the same domain.
-bool may_follow(const Endpoint& named, const Endpoint& to);
+// Whether keys that were given for `named` may be used by that route: the hosts differ in nothing
+// but a region.
+bool may_follow(const Endpoint& named, const Route& to);
 
 }  // namespace drumlin::transfer
