@@ -71,6 +71,8 @@ std::string FileCensus::unused_drive(uint32_t node) const {
     const auto label = label_on(device->disk);
     if (!label) continue;
     const auto row = std::ranges::find(*table, label->id, &drives::TableRow::id);
+    // It keeps its label if it was away then, and only `drive add --adopt` must bring it back.
+    if (row == table->end() && cluster_.is_given_up_drive(label->id)) continue;
     if (row == table->end() || row->state == State::kFailed) return "does not use a working drive";
     if (row->state == State::kDraining && has_complete_files(device->disk))
       return "does not empty a drive that is being removed";

@@ -79,8 +79,12 @@ void HostChecker::check_voters(uint32_t shard) {
   const raft::Nodes& voters = cluster_.raft().members(GroupId(shard)).voters;
   if (voters == seen.voters) return;
   cluster_.verdict().evaluated("hosts");
-  if (knows_hosts_ && !seen.voters.empty() && sharing_hosts(voters) > sharing_hosts(seen.voters) &&
-      voters != seen.before_move) {
+  // A shard that gets back a lost copy must share a host if the founders have too few.
+  const bool regains_copy = voters.size() > seen.voters.size() &&
+                            voters.size() <= cluster_.registry().copies() &&
+                            by_host(voters).size() >= by_host(cluster_.registry().active()).size();
+  if (knows_hosts_ && !seen.voters.empty() && !regains_copy &&
+      sharing_hosts(voters) > sharing_hosts(seen.voters) && voters != seen.before_move) {
     cluster_.verdict().safety("hosts",
                               fmt::format("shard {} has got a further voter on one host: {}", shard,
                                           to_string(cluster_.raft().members(GroupId(shard)))));

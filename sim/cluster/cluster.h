@@ -128,6 +128,9 @@ class Cluster {
     slots_.at(node - 1)->lost_files.insert(path);
     raft_.damaged(NodeId(node));
   }
+  // The operator has removed the drive with this id, whether or not it was there.
+  void give_up_drive(uint64_t id) { given_up_drives_.insert(id); }
+  bool is_given_up_drive(uint64_t id) const { return given_up_drives_.contains(id); }
   bool has_lost_files(uint32_t node) const { return !slots_.at(node - 1)->lost_files.empty(); }
   // That has happened to this file, or the node's system drive was damaged or replaced.
   bool may_have_lost(uint32_t node, const std::string& path) const {
@@ -339,6 +342,7 @@ class Cluster {
   std::optional<Instant> overloaded_at_;
   bool observed_ = true;
   bool keeps_role_ = true;
+  std::set<uint64_t> given_up_drives_;
   // Shard, applied index and hash of the states in which check_rows() has found nothing.
   std::set<std::tuple<uint32_t, LogIndex, uint64_t>> tidy_states_;
 };

@@ -156,6 +156,7 @@ bool DriveFaults::strike_drive(const Fault& fault, uint32_t bay, const DevicePtr
       return true;
     case FaultKind::kRemoveDrive:
       if (!operator_.remove(node, label_on(device->disk)->id, fault.c != 0)) return false;
+      if (fault.c != 0) cluster_.give_up_drive(label_on(device->disk)->id);
       fault.c != 0 ? lose_files(node, device->disk) : trouble(node);
       if (fault.c != 0) cluster_.lose_file(node, std::string(drives::kLabelFile));
       return true;

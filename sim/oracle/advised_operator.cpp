@@ -339,6 +339,7 @@ bool AdvisedOperator::continue_removal(ApiClient& client, Removal& removal) {
     const auto listed = std::ranges::find_if(drives.as_array(), is_it);
     if (listed == drives.as_array().end()) {
       world_.counters().effective("remove_drive");
+      cluster_.give_up_drive(std::stoull(id, nullptr, 16));
       std::string path = hardware_.retire_drive(node, removal.device, !removal.named_a_cost);
       if (!path.empty()) additions_.insert({node, std::move(path)});
       return true;

@@ -10,6 +10,8 @@
 #include <optional>
 
 #include "base/search.h"
+#include "base/text/text.h"
+#include "base/text/uri.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
 #include "sim/faults/salvage_drill.h"
@@ -53,7 +55,8 @@ constexpr Duration kSettleLimit = 120s;   // for a first copy, or a comparison o
 constexpr Duration kMovePatience = 5min;  // docs/SCALING.md, "Dead nodes"
 constexpr Duration kOvertime = 20s;
 constexpr Duration kTimeHeals = 30s;
-constexpr Duration kStopLimit = 8s;  // slightly more than limits.stop_timeout
+constexpr Duration kMaxThreadDelay = 3s;  // Jobs::lateness()
+constexpr Duration kStopLimit = 8s;       // slightly more than limits.stop_timeout
 
 class OneRun {
  public:
@@ -418,7 +421,18 @@ class OneRun {
     verdict_.evaluated("stop");
     faults_.stop_in_order(nodes());
     const auto ended = [&] { return cluster_.still_stopping(nodes()).empty(); };
-    if (until(ended, world_->now() + kStopLimit)) return !verdict_.violated();
+    // The simulator itself delays RocksDB's threads, which is not the node's fault.
+    const auto only_threads_are_late = [&] {
+      const std::string busy = cluster_.still_stopping(nodes());
+      return std::ranges::all_of(split(busy, ';'), [](auto node) {
+        return std::ranges::all_of(split(cut(node, ':').second, ','),
+                                   [](auto fiber) { return fiber == " rocksdb jobs"; });
+      });
+    };
+    if (until(ended, world_->now() + kStopLimit) ||
+        (only_threads_are_late() && until(ended, world_->now() + kMaxThreadDelay))) {
+      return !verdict_.violated();
+    }
     verdict_.liveness("stop", "still at work: " + cluster_.still_stopping(nodes()));
     return false;
   }

@@ -86,11 +86,11 @@ class WithClouds(WithRemotes):
         self.await_delivery("far")
         self.assertEqual((copy(), self.remote("far")["failed"]), (b"new", 0))
 
-    def import_from(self, url: str, code: int = 0, **variables: str) -> str:
+    def import_from(self, url: str, **variables: str) -> str:
         keys = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "NO_PROXY": "", "no_proxy": ""}
         with unittest.mock.patch.dict(os.environ, keys | variables):
             return self.drumlin("import", "--from-s3", url, "--bucket", "theirs", "--state",
-                                os.path.join(self.world.directory, "state"), code=code)
+                                os.path.join(self.world.directory, "state"))
 
 
 class Abilities(WithClouds):

@@ -13,8 +13,11 @@ namespace {
 bool may_have_given_up(const Answer& answer) {
   const bool changed_meanwhile =
       answer.status == 412 && answer.body.find("try again") != std::string::npos;
+  // DeleteObjects reports a 409 of its transaction for each key.
+  const bool aborted_all = answer.body.find("<Code>OperationAborted</Code>") != std::string::npos &&
+                           answer.body.find("<Deleted>") == std::string::npos;
   return answer.has_unknown_outcome() || answer.status == 503 || answer.status == 409 ||
-         changed_meanwhile;
+         changed_meanwhile || aborted_all;
 }
 
 // A request that finds the deletion of its bucket under way completes it, and shares its answer.

@@ -105,8 +105,8 @@ Outcome<Response> set_lock(const Context& before, const Request& request, bool o
   if (written->outcome != store::Written::Outcome::kDone) {
     const auto got =
         context.ask(store::GetObject{target.bucket, target.key, false, {}, 0, version});
-    return got.ok() && !got->found ? missing(request, *got)
-                                   : no_such_key(request, written->version);
+    if (!got.ok()) return no_such_key(request, written->version);
+    return got->found ? missing_before_read(request, written->version) : missing(request, *got);
   }
   Response response;
   add_version(request, written->named, response.headers);

@@ -115,6 +115,12 @@ Error missing(const Request& request, const store::GotObject& got) {
   return error;
 }
 
+// The "null" version was either absent or a delete marker, which have different errors.
+Error missing_before_read(const Request& request, uint64_t version) {
+  if (!request.target.query.has("versionId")) return no_such_key(request, version);
+  return {ErrorCode::kOperationAborted, "The version was written meanwhile. Please try again."};
+}
+
 std::optional<Outcome<Response>> early_answer(const Request& request, const store::GotObject& got) {
   if (!got.found) return missing(request, got);
   const shard::ObjectRecord& object = got.object;

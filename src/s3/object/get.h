@@ -15,5 +15,7 @@ std::optional<Outcome<Response>> early_answer(const Request& request, const stor
 Error no_such_key(const Request& request, uint64_t version);
 // Why there is nothing to read: no such object or version, or a delete marker.
 Error missing(const Request& request, const store::GotObject& got);
+// For a change that has found no object, although the read after it has. `version` is as above.
+Error missing_before_read(const Request& request, uint64_t version);
 
 }  // namespace drumlin::s3

@@ -41,7 +41,7 @@ Outcome<Response> set_tags(Context& context, const Request& request, shard::Pair
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
   if (written->outcome != store::Written::Outcome::kDone) {
     DRUMLIN_S3_ASSIGN(const auto there, find_tagged(context, request));  // yields the precise error
-    return no_such_key(request, there.version);
+    return missing_before_read(request, there.version);
   }
   return done(request, status, written->version, written->named);
 }
