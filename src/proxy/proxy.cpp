@@ -82,7 +82,7 @@ Result<std::optional<Proxy>> Proxy::choose(std::string_view setting,
   const bool is_optional = setting.empty();
   if (is_optional ? variable.empty() : setting == "none") return std::optional<Proxy>();
   if (is_optional)
-    exceptions.insert(exceptions.end(), {std::move(no_proxy), "localhost", "127.0.0.0/8", "::1"});
+    exceptions.insert(exceptions.end(), {std::move(no_proxy), "localhost", "127.0.0.1", "::1"});
   DRUMLIN_ASSIGN(Proxy out, parse(is_optional ? variable : setting, exceptions));
   out.is_optional = is_optional;
   return std::optional(std::move(out));

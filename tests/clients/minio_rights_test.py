@@ -171,11 +171,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--full", action="store_true")
     parser.add_argument("--seed", type=int, action="append")
+    parser.add_argument("-v", "--verbose", action="store_true")
     arguments = parser.parse_args()
     size = {"POLICIES": 200, "REQUESTS": 10_000} if arguments.full else {}
     cases = [type(f"Seed{seed}", (Rights,), {"SEED": seed, **size}) for seed in arguments.seed or [Rights.SEED]]
     suite = unittest.TestSuite(map(unittest.defaultTestLoader.loadTestsFromTestCase, cases))
-    sys.exit(not unittest.TextTestRunner().run(suite).wasSuccessful())
+    sys.exit(not unittest.TextTestRunner(verbosity=1 + arguments.verbose).run(suite).wasSuccessful())
 
 
 if __name__ == "__main__":
