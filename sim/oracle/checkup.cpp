@@ -212,7 +212,12 @@ class Examination {
     may("catalogue_copies_missing", some_away);
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
-    may("upgrade_pending", !cluster_.serves_all_features());
+    // A node that is away may have missed the upgrade from the older levels.
+    may("upgrade_pending",
+        !cluster_.serves_all_features() || (plan_.older_levels != 0 && some_away));
+    // A standby falls behind while a shard of its primary has no majority.
+    may("site_lagging", some_away);
+    may("site_writes_stopped", plan_.max_lag_ms != 0 && some_away);
     may("clock_wrong", plan_.has(FaultKind::kClock));
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));
     may("host_shared", plan_.has_hosts());

@@ -342,6 +342,8 @@ void Group::take_output(std::vector<raft::Message>& out) {
     for (raft::Output::Append& batch : output.appends)
       log_.append(std::move(batch));
     for (raft::Message& message : output.messages) {
+      // The answer to the snapshot follows when the mark is durable, and says as much.
+      if (message.type == raft::MessageType::kAppendReply && log_.awaits_snapshot_mark()) continue;
       if (services_.watch != nullptr) services_.watch->sending(id_, message);
       out.push_back(std::move(message));
     }

@@ -68,7 +68,7 @@ void GroupLog::throttle_catch_up(size_t bytes) {
 
 void GroupLog::begin_after_snapshot() {
   const raft::Log& log = core_.log();
-  services_.wal.append({mark_of(id_, log)}, wal::Wal::Source::kPeer);
+  snapshot_mark_ = services_.wal.append({mark_of(id_, log)}, wal::Wal::Source::kPeer);
   services_.wal.cut(id_, log.start());
 }
 

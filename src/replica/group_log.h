@@ -26,6 +26,9 @@ class GroupLog {
 
   // Records in the WAL that the log now begins after a snapshot. Does not yield.
   void begin_after_snapshot();
+  // Until that record is durable, only the key-value store knows that the old entries are void. If
+  // it were lost, they would return, and a leader that had an acknowledgement would commit them.
+  bool awaits_snapshot_mark() const { return services_.wal.durable() < snapshot_mark_; }
   // Records in the WAL that the log is empty, after raft::Raft::leave(). Yields until that is
   // durable. kCancelled: the WAL was closed.
   Status discard();
@@ -44,6 +47,7 @@ class GroupLog {
   Loop& loop_;
   const GroupId id_;
   raft::Raft& core_;
+  Lsn snapshot_mark_;
   bool stopped_ = false;
 };
 

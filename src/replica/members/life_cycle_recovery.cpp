@@ -95,8 +95,18 @@ Status LifeCycle::give_up_copy(const std::function<Status()>& erase_chunks) {
   return {};
 }
 
+namespace {
+
+// Refusing the lost disks can itself allow an election, and that leader may acknowledge writes that
+// a restart would drop. Only a member forgets a leader that has fallen silent.
+bool has_leader(const raft::Raft& core) {
+  return core.role() == raft::Role::kLeader || (core.leader() != NodeId() && core.is_member());
+}
+
+}  // namespace
+
 Status LifeCycle::apply_whole_log(Instant deadline) {
-  if (group_.stopped_ || core_.role() == raft::Role::kLeader)
+  if (group_.stopped_ || has_leader(core_))
     return {Code::kAborted, "shard " + id_.to_string() + " has a leader again"};
   core_.commit_alone();
   group_.loop_.wake(id_);
@@ -111,8 +121,7 @@ Status LifeCycle::restart(const shard::Restart& order, Instant deadline) {
   const Term term(order.term);
   const LogIndex index(order.index);
   const auto has_gone_on = [&] {
-    return core_.role() == raft::Role::kLeader || term <= core_.term() ||
-           index <= core_.last_index();
+    return has_leader(core_) || term <= core_.term() || index <= core_.last_index();
   };
   // A read, a snapshot or an entry may still be in progress. Each ends by itself, but not all of
   // them wake a queue.

@@ -150,7 +150,10 @@ Result<SnapshotReply> Snapshots::take(const SnapshotPart& part) {
   }
   rows_left_ = false;
   installed_(part.index, part.index_term);
+  const Lsn mark = services_.wal.last();
   applier_.sweep();
+  // See GroupLog::awaits_snapshot_mark().
+  DRUMLIN_TRY(services_.wal.wait_durable(mark, kNever));
   reply.installed = part.index;
   return reply;
 }
