@@ -7,6 +7,7 @@
 #include "shard/apply.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/feed/rows.h"
+#include "shard/site/items.h"
 #include "shard/txn/codec.h"
 
 namespace drumlin::shard {
@@ -155,6 +156,11 @@ Status record_notice(Context& c, const ObjectName& name, const KeptVersion& vers
 Result<Reply> apply(Context& c, const TrimFeed& trim) {
   DRUMLIN_ASSIGN(auto row, c.bucket_row(trim.bucket));
   const bool current = row && row->incarnation == trim.incarnation;
+  // A fail-back may have brought the bucket back since the leader found its events without one.
+  if (!current && c.state.level >= kEventOrigins) {
+    DRUMLIN_ASSIGN(const std::string name, BucketNames(c.rows, c.keys).of(trim.incarnation));
+    if (!name.empty()) return reply_of(Code::kOk, Detail::kNone, c.index());
+  }
   DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(c.rows, c.keys, trim.incarnation));
   const std::string rows = c.keys.events(trim.incarnation);
   const uint64_t since = current ? row->feed.since : 0;

@@ -169,6 +169,19 @@ TEST_F(FeedTest, OldEventsAreRemoved) {
   EXPECT_TRUE(feeds_to_trim(r.kv, r.shard.keys(), limits, now + 100h).value().empty());
 }
 
+// As when a fail-back brings the bucket back while the command is on its way.
+TEST(Feed, ATrimForABucketThatSeemedGoneRemovesNothing) {
+  Replica r;
+  r.run(RaiseLevel{kEventOrigins, "a name"});
+  r.open_row();
+  r.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, at(0) + 1h}});
+  ASSERT_EQ(r.apply(command_of(put("k", "x", kIncarnation, 2), {}, at(0))).code, Code::kOk);
+  const Query query = ReadFeed{"b", kIncarnation, r.shard.applied().value() - 1, 1, {}, 0};
+  EXPECT_EQ(r.run(TrimFeed{{}, kIncarnation}, {}, at(0)).code, Code::kOk);
+  const auto reply = decode_read_feed_reply(r.shard.query(r.kv, encode_query(query)).value());
+  EXPECT_EQ(reply->items.size(), 1U);
+}
+
 TEST(Feed, EventsHaveDetailsOnlyFromTheirLevelOn) {
   for (const uint32_t level : {kEventDetails - 1, kEventDetails}) {
     Replica r;
