@@ -328,11 +328,16 @@ void Group::compact(LogIndex index, bool pressed) {
 }
 
 bool Group::has_work() const {
-  return !stopped_ && (core_->has_output() || (applied() < may_apply() && !applying_slowly_));
+  return !stopped_ && (core_->has_output() || has_replies_to_release() ||
+                       (applied() < may_apply() && !applying_slowly_));
 }
 
 void Group::take_output(std::vector<raft::Message>& out) {
   if (stopped_) return;
+  if (has_replies_to_release()) {
+    std::ranges::move(held_replies_, std::back_inserter(out));
+    held_replies_.clear();
+  }
   while (core_->has_output()) {
     raft::Output output = core_->take_output();
     if (output.role_changed) role_changed();
@@ -342,10 +347,10 @@ void Group::take_output(std::vector<raft::Message>& out) {
     for (raft::Output::Append& batch : output.appends)
       log_.append(std::move(batch));
     for (raft::Message& message : output.messages) {
-      // The answer to the snapshot follows when the mark is durable, and says as much.
-      if (message.type == raft::MessageType::kAppendReply && log_.awaits_snapshot_mark()) continue;
       if (services_.watch != nullptr) services_.watch->sending(id_, message);
-      out.push_back(std::move(message));
+      const bool waits =
+          message.type == raft::MessageType::kAppendReply && log_.awaits_snapshot_mark();
+      (waits ? held_replies_ : out).push_back(std::move(message));
     }
     for (const raft::Output::Fetch& wanted : output.fetches)
       log_.fetch(wanted);

@@ -128,6 +128,9 @@ class Group {
   void finish_reads(const raft::Output& output);
   void role_changed();
   void snapshot_installed(LogIndex index, Term term);
+  bool has_replies_to_release() const {
+    return !held_replies_.empty() && !log_.awaits_snapshot_mark();
+  }
   void stand_still(const Status& why);
   LogIndex may_apply() const;
   void apply_slowly();
@@ -144,6 +147,8 @@ class Group {
   std::unique_ptr<Applier> applier_;
   const LogIndex recovered_;  // the last entry on disk at the start
   LogIndex reported_commit_;  // as of the core's last output
+  // Not dropped: the leader of an idle shard would not ask again.
+  std::vector<raft::Message> held_replies_;
   GroupLog log_;
   Snapshots snapshots_;
   Waiters waiters_;

@@ -154,6 +154,7 @@ Result<SnapshotReply> Snapshots::take(const SnapshotPart& part) {
   applier_.sweep();
   // See GroupLog::awaits_snapshot_mark().
   DRUMLIN_TRY(services_.wal.wait_durable(mark, kNever));
+  loop_.wake(group_);
   reply.installed = part.index;
   return reply;
 }
