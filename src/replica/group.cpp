@@ -328,13 +328,12 @@ void Group::compact(LogIndex index, bool pressed) {
 }
 
 bool Group::has_work() const {
-  return !stopped_ && (core_->has_output() || has_replies_to_release() ||
-                       (applied() < may_apply() && !applying_slowly_));
+  return !stopped_ && (core_->has_output() || (applied() < may_apply() && !applying_slowly_));
 }
 
 void Group::take_output(std::vector<raft::Message>& out) {
   if (stopped_) return;
-  if (has_replies_to_release()) {
+  if (!held_replies_.empty() && !log_.awaits_snapshot_mark()) {
     std::ranges::move(held_replies_, std::back_inserter(out));
     held_replies_.clear();
   }

@@ -128,9 +128,6 @@ class Group {
   void finish_reads(const raft::Output& output);
   void role_changed();
   void snapshot_installed(LogIndex index, Term term);
-  bool has_replies_to_release() const {
-    return !held_replies_.empty() && !log_.awaits_snapshot_mark();
-  }
   void stand_still(const Status& why);
   LogIndex may_apply() const;
   void apply_slowly();

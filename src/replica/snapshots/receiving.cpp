@@ -153,7 +153,7 @@ Result<SnapshotReply> Snapshots::take(const SnapshotPart& part) {
   const Lsn mark = services_.wal.last();
   applier_.sweep();
   // See GroupLog::awaits_snapshot_mark().
-  DRUMLIN_TRY(services_.wal.wait_durable(mark, kNever));
+  if (services_.wal.durable() < mark) DRUMLIN_TRY(services_.wal.wait_durable(mark, kNever));
   loop_.wake(group_);
   reply.installed = part.index;
   return reply;

@@ -93,7 +93,10 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     services_.nodes.serve<SnapshotPart>([this](const SnapshotPart& part) -> Result<SnapshotReply> {
       if (!takes_parts) return Status(Code::kUnavailable, "not now");
       if (++parts == 1 && before_first_part) before_first_part();
-      return group->life().receive_snapshot(part);
+      receives_ = true;
+      auto reply = group->life().receive_snapshot(part);
+      receives_ = false;
+      return reply;
     });
     for (const auto& [id, other] : all) {
       connect_to(*other);
@@ -130,7 +133,10 @@ class Node final : public Loop, public drumlin::test::NoWatch {
     return options;
   }
 
-  void wake(GroupId /*group*/) override {}
+  // The log has a scheduler of its own, so the receiver of a snapshot could not wait for its mark.
+  void wake(GroupId /*group*/) override {
+    if (receives_) storage.settle();
+  }
   Semaphore& snapshot_turns(NodeId) override { return turns_; }
   void tell(NodeId to, uint8_t kind, std::string payload) override {
     EXPECT_EQ(kind, kAudited);
@@ -171,6 +177,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   };
   std::map<NodeId, std::unique_ptr<Node>>& all_;
   NodeId self_;
+  bool receives_ = false;
   Semaphore turns_;
   Services services_;
   std::deque<drumlin::test::DirectChannel> channels_;
