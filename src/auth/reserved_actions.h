@@ -2,7 +2,7 @@
 //
 // As at AWS, only the owner's account, which here is its tenant, reads and changes the policy:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketPolicy.html
-// An unsigned request, for which nobody answers, also changes no other setting that decides who has
+// An unsigned request has no known caller. So it also cannot change a setting that decides who has
 // access, or that makes the cluster write outside the bucket on its owner's behalf.
 #pragma once
 

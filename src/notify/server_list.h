@@ -37,7 +37,7 @@ class ServerList {
   // The same with a stored list. One that waits to be stored is newer, and stays.
   void recall(std::vector<Endpoint> named);
 
-  // For whoever stores the named servers.
+  // For remote/named_servers.h, which stores the servers that the brokers have named.
   bool unstored = false;  // set when learn() changes them
   bool recalled = false;  // the stored ones were looked for
 
