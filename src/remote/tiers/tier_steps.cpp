@@ -192,13 +192,14 @@ Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, co
 // The answer decides, since versioning may have been enabled after the tier was tried. The plain
 // deletion also ends an object that a listing does not show yet.
 Status delete_object(const Entry& tier, const std::string& name, std::string* code) {
-  using Versions = shard::Abilities::Versions;
   S3Server& server = *tier.server;
   const auto deleted = server.client().send(server.request("DELETE", name), code);
-  const Versions versions = tier.record.abilities.versions;
-  if (versions == Versions::kIdsOnly || (!deleted.ok() && !deleted.is(Code::kNotFound)))
+  const auto versions = tier.record.abilities.versions;
+  if (versions == shard::Abilities::Versions::kIdsOnly ||
+      (!deleted.ok() && !deleted.is(Code::kNotFound)))
     return deleted.status();
-  if (versions == Versions::kKept || (deleted.ok() && !version_in(*deleted).empty())) {
+  if (versions == shard::Abilities::Versions::kKept ||
+      (deleted.ok() && !version_in(*deleted).empty())) {
     if (code != nullptr && *code == "NoSuchKey") code->clear();
     return server.purge(name);
   }
