@@ -210,6 +210,11 @@ Status Recovery::read_batches(Window& window, uint32_t position, Lsn first_of_ne
     const bool is_last = first_of_next == Lsn();
     if (is_last) {
       DRUMLIN_ASSIGN(const bool ends_here, unwritten(window, position, offset));
+      if (ends_here && files_[position].header.reused) {
+        // Among what the file held before there may be pieces of a write that never completed.
+        end_.tail_size = offset;
+        DRUMLIN_TRY(window.file().truncate(offset));
+      }
       if (ends_here) break;
     }
     DRUMLIN_ASSIGN(const Bad bad, judge(window, position, offset, batch, first_of_next));
@@ -420,11 +425,7 @@ Result<bool> Recovery::unwritten(Window& window, uint32_t position, uint64_t off
   if (!zeros) return false;
   // But a part of the disk may have been lost: then the log goes on behind it.
   DRUMLIN_ASSIGN(const auto later, find_header(window, position, offset));
-  if (later) return false;
-  // Among what the file held before there may be pieces of a write that never completed.
-  end_.tail_size = offset;
-  DRUMLIN_TRY(window.file().truncate(offset));
-  return true;
+  return !later.has_value();
 }
 
 Result<bool> Recovery::only_zeros(Window& window, uint64_t offset, uint64_t end) {
@@ -440,8 +441,14 @@ Result<bool> Recovery::only_zeros(Window& window, uint64_t offset, uint64_t end)
 
 Status Recovery::cut(Window& window, uint32_t position, uint64_t offset, const Attempt& batch) {
   const std::string& path = files_[position].path;
+  // A damaged batch can be followed by others whose headers are damaged too. They are cut with it,
+  // and may hold acknowledged records of any group.
+  bool is_only_batch = batch.header_read;
+  if (batch.whole) {
+    DRUMLIN_ASSIGN(is_only_batch, unwritten(window, position, offset + batch.header.length));
+  }
   if (holes_) {
-    Hole hole{path, offset, batch.why, {}, !batch.header_read, true};
+    Hole hole{path, offset, batch.why, {}, !is_only_batch, true};
     for (const BatchGroup& group : batch.header.groups)
       hole.groups.push_back({group.group, group.last_index, group.last_term});
     // Until a marker says anew that they were durable, a power cut would leave them for another torn end.
@@ -451,7 +458,7 @@ Status Recovery::cut(Window& window, uint32_t position, uint64_t offset, const A
     }));
   }
   end_.tail_size = offset;
-  end_.reach = batch.header_read ? batch.header.next() - 1 : Lsn(UINT64_MAX);
+  end_.reach = is_only_batch ? batch.header.next() - 1 : Lsn(UINT64_MAX);
   runtime_.probe("wal.torn_tail_cut");
   observer_.log.warn("wal", "cut a torn tail",
                      {{"file", path},

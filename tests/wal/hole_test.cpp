@@ -202,6 +202,24 @@ TEST(Hole, ATornEndNamesTheGroupsBeforeItIsCut) {
   }
 }
 
+// The second header would have said that the first batch was durable, and whose records follow.
+TEST(Hole, ATornEndOfTwoDamagedBatchesConcernsAnyGroup) {
+  Boot boot;
+  ASSERT_TRUE(boot.open());
+  ASSERT_TRUE(boot.append({entry(1, 1, 1, std::string(600, 'a'))}));
+  ASSERT_TRUE(boot.append({entry(2, 1, 1, "b")}));
+  const Location second = *boot.wal->locate(GroupId(2), LogIndex(1));
+  Image image = boot.image();
+  image.files[first_file()][second.offset - 100] ^= 1;
+  image.files[first_file()][second.offset + 20] ^= 1;
+  Holed start(image, {});
+  ASSERT_TRUE(start.open());
+  ASSERT_EQ(start.seen.size(), 1u);
+  EXPECT_TRUE(start.seen[0].torn);
+  EXPECT_TRUE(start.seen[0].any_group);
+  EXPECT_GE(start.wal->found(), second.lsn);
+}
+
 // A torn batch is what says that the damaged one before it was durable, and it is cut.
 TEST(Hole, WhatIsMendedIsStillThereOnceTheTornEndIsCut) {
   Boot boot;

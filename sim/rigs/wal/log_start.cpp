@@ -127,9 +127,8 @@ void LogStart::judge_missing(size_t at) {
                         model_.damage.hits(entry.place) ||
                         model_.damage.hits_header(entry.place.file),
                     "record ", entry.lsn, " is lost, but its batch is not damaged");
-  findings_.require(blind_ || told_lost(at, false) || told_lost(at, true) || told_as_one_end(),
-                    "record ", entry.lsn, " is lost, and its group ", entry.record.group,
-                    " is not told");
+  findings_.require(blind_ || told_lost(at, false) || told_lost(at, true), "record ", entry.lsn,
+                    " is lost, and its group ", entry.record.group, " is not told");
   findings_.require(told_lost(at, false) || !covered(entry), "record ", entry.lsn,
                     " was known to be durable, and is told as a torn end");
 }
@@ -145,11 +144,6 @@ bool LogStart::told_lost(size_t at, bool torn) const {
     }
     return true;
   });
-}
-
-// If the last two batches are both damaged, nothing shows that there were two.
-bool LogStart::told_as_one_end() const {
-  return model_.damage.several() && ends_torn();
 }
 
 // An intact later batch or marker was written when the entry was already durable.

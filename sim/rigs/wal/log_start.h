@@ -36,7 +36,6 @@ class LogStart {
   void reread_log(GroupId group, const wal::Wal::Reread& reread);
   void judge_missing(size_t entry);
   bool told_lost(size_t entry, bool torn) const;
-  bool told_as_one_end() const;
   bool covered(const LogEntry& entry) const;
   bool ends_torn() const { return !holes_.empty() && holes_.back().hole.torn; }
   bool cut_off(size_t entry) const;

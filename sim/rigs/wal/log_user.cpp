@@ -43,10 +43,8 @@ Status LogUser::open(const Wal::Options& options, bool visits_holes) {
                     "a file of the log is missing, and nobody has noticed");
   findings_.require(options.epoch >= model_.epoch || model_.loose || start.damaged(), "boot ",
                     options.epoch, " opens the log of boot ", model_.epoch);
-  // Two damaged batches at the end look like one, and an interrupted start may have truncated a
-  // damaged one.
-  const bool end_unknown =
-      model_.damage.several() || ((may_have_cut || model_.torn) && !model_.damage.none());
+  // An interrupted start may have truncated a damaged batch.
+  const bool end_unknown = (may_have_cut || model_.torn) && !model_.damage.none();
   const Lsn begins = log_->files().front().first;
   start.finish(begins);
   findings_.require(log_->found() >= before || end_unknown, "found() is ", log_->found(),
