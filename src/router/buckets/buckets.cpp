@@ -77,6 +77,11 @@ Status begun_change(const Status& ended) {
   return claims_nothing ? Status(Code::kOutcomeUnknown, ended.message()) : ended;
 }
 
+// The change is another request's, so the caller's own outcome is not in doubt.
+Status change_of_another(const Status& ended) {
+  return ended.is(Code::kOutcomeUnknown) ? Status(Code::kUnavailable, ended.message()) : ended;
+}
+
 // A quota does not count, since a bucket gets it from a deleted one of its name.
 bool has_only(const BucketRecord& bucket, const shard::Pairs& settings) {
   shard::Pairs own = bucket.configuration;
@@ -453,9 +458,18 @@ Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadl
 
 Status Buckets::complete_change(const BucketRecord& bucket, Instant deadline) {
   if (bucket.state != BucketState::kReopening) return {};
-  const Status done = finish_reopen(bucket, deadline);
-  // The change is another request's, so the caller's own outcome is not in doubt.
-  return done.is(Code::kOutcomeUnknown) ? Status(Code::kUnavailable, done.message()) : done;
+  return change_of_another(finish_reopen(bucket, deadline));
+}
+
+Status Buckets::complete_change_in(const BucketRecord& bucket, const std::set<uint32_t>& shards,
+                                   Instant deadline) {
+  if (bucket.state != BucketState::kReopening) return {};
+  for (const uint32_t shard : shards) {
+    const Result<Reply> row = reopen_row(bucket, shard, deadline);
+    DRUMLIN_TRY(change_of_another(row.status()));
+    if (row->code != Code::kAborted) DRUMLIN_TRY(status_of(*row));
+  }
+  return {};
 }
 
 Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
@@ -535,14 +549,18 @@ Status Buckets::finish_remove(const BucketRecord& bucket, Instant deadline) {
   return status_of(gone);
 }
 
+Result<Reply> Buckets::reopen_row(const BucketRecord& bucket, uint32_t shard, Instant deadline) {
+  shard::ReopenRow reopen{{bucket.name, bucket.incarnation, bucket.epoch, false,
+                           bucket.versioning(),
+                           shard::retention_in(bucket.setting(shard::kObjectLockItem)),
+                           shard::feed_until(bucket.setting(shard::kFeedItem)),
+                           shard::consumers_of(bucket), shard::indexes_of(bucket)}};
+  return take_step(shard, command_of(std::move(reopen)), deadline);
+}
+
 Status Buckets::finish_reopen(const BucketRecord& bucket, Instant deadline) {
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
-                   shard::ReopenRow reopen{
-                       {bucket.name, bucket.incarnation, bucket.epoch, false, bucket.versioning(),
-                        shard::retention_in(bucket.setting(shard::kObjectLockItem)),
-                        shard::feed_until(bucket.setting(shard::kFeedItem)),
-                        shard::consumers_of(bucket), shard::indexes_of(bucket)}};
-                   return take_step(shard, command_of(std::move(reopen)), deadline);
+                   return reopen_row(bucket, shard, deadline);
                  }));
   for (const Reply& row : rows) {
     if (row.code != Code::kAborted) DRUMLIN_TRY(status_of(row));

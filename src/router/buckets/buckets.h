@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,10 @@ class Buckets {
   // A record has new settings before its partitions do. Completes that change, if `bucket` shows
   // one, for a request that cannot do without them.
   Status complete_change(const shard::BucketRecord& bucket, Instant deadline);
+  // The same in these shards only, so that the others need not be reachable. Afterwards each of
+  // them has the settings of `bucket`, or refuses requests that name its epoch.
+  Status complete_change_in(const shard::BucketRecord& bucket, const std::set<uint32_t>& shards,
+                            Instant deadline);
   Result<store::BucketListing> list(const store::ListBuckets& request, const store::Call& call);
 
   // Who may use a bucket.
@@ -103,6 +108,8 @@ class Buckets {
   Status close_and_decide(const shard::BucketRecord& bucket, Instant deadline);
   Status decided_elsewhere(const shard::BucketRecord& bucket, Instant deadline);
   Status finish_remove(const shard::BucketRecord& bucket, Instant deadline);
+  Result<shard::Reply> reopen_row(const shard::BucketRecord& bucket, uint32_t shard,
+                                  Instant deadline);
   Status finish_reopen(const shard::BucketRecord& bucket, Instant deadline);
   Status roll_forward(const shard::BucketRecord& bucket, Instant deadline);
   void remember(const shard::BucketRecord& bucket);

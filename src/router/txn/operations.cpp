@@ -55,6 +55,7 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
   Parts out;
   std::vector<Quotas::Write> limited;
   std::map<std::string, shard::BucketRecord> records;
+  std::map<std::string, std::set<uint32_t>> changing;  // buckets, with the shards that are written
   for (size_t i = 0; i < operations.size(); ++i) {
     const store::Operation& asked = operations[i];
     const store::Call own{call.deadline, store::access_of(asked, call.access)};
@@ -92,6 +93,9 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
       DRUMLIN_TRY(access_.policies().own(record->second, own, asked.attributes.acl, attributes));
     }
     if (asked.kind != store::Operation::Kind::kCheck) {
+      if (purpose == Purpose::kTransaction &&
+          record->second.state == shard::BucketState::kReopening)
+        changing[asked.bucket].insert(shard);
       DRUMLIN_ASSIGN(const bool covered, access_.quotas().cover(record->second, call.deadline));
       if (covered) limited.push_back(quota_write(record->second, asked, attributes, large));
     }
@@ -106,6 +110,14 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     op.modified = asked.modified;
     if (asked.add.empty()) continue;
     DRUMLIN_ASSIGN(op.add, addition_of(asked, call, /*with_value=*/fresh));
+  }
+  // Partitions get new settings one by one. Without this, a transaction could write one key with
+  // the old versioning or default retention, and another key with the new.
+  for (const auto& [bucket, shards] : changing) {
+    if (shards.size() == 1) continue;
+    // A cached record keeps showing a change that has long been completed.
+    if (!fresh) return parts_of(operations, call, true, purpose);
+    DRUMLIN_TRY(buckets_.complete_change_in(records.at(bucket), shards, call.deadline));
   }
   auto room = access_.quotas().reserve(limited, purpose == Purpose::kTransaction, call.deadline);
   // The cached record may be from before the quota was raised.

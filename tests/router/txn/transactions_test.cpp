@@ -241,6 +241,27 @@ TEST_F(TransactionsTest, ANamedRefusalIsStoredIfAnotherShardCannotBeAsked) {
   });
 }
 
+TEST_F(TransactionsTest, AllKeysGetTheSameVersioningWhileItChanges) {
+  run([&] {
+    raise_all(c);
+    const shard::BucketRecord before = *c.record("b");
+    const auto client = c.client();
+    // The driver of the change dies after the catalogue and one partition.
+    const shard::Configure enable{"b", before.incarnation, before.epoch,
+                                  std::string(shard::kVersioningItem),
+                                  std::string(shard::kVersioningEnabled)};
+    ASSERT_TRUE(client->write(0, command_of(enable), c.in(5s)).ok());
+    const shard::ReopenRow reopen{
+        {"b", before.incarnation, before.epoch + 1, false, shard::Versioning::kEnabled}};
+    ASSERT_TRUE(client->write(1, command_of(reopen), c.in(5s)).ok());
+
+    const auto done = transact({write(key_in(1), "1"), write(key_in(4), "4")});
+    ASSERT_TRUE(done.ok()) << done.status().to_string();
+    EXPECT_TRUE(done->results.at(0).named.has_value());
+    EXPECT_TRUE(done->results.at(1).named.has_value());
+  });
+}
+
 TEST(TransactionRecoveryTest, APrepareThatAFrozenShardHasRefusedEndsTheTransaction) {
   struct Anchor final : replica::ReplicaSet {
     using ReplicaSet::ReplicaSet;
