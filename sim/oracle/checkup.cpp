@@ -18,6 +18,7 @@ namespace {
 // A connection to an isolated node, and the sizes in reports, last longest.
 constexpr Duration kCheckupLimit = 40s;
 constexpr Duration kCheckupPause = 500ms;
+constexpr Duration kHalfOfUnusualLag = 30s;
 
 using JsonValue = boost::json::value;
 
@@ -79,6 +80,14 @@ class RestingCluster {
       }
     }
     return out;
+  }
+
+  // The largest difference between the clocks of two nodes that are up.
+  Duration clocks_apart() const {
+    std::set<Duration> errors;
+    for (const NodeId id : up_)
+      errors.insert(cluster_.machine(static_cast<uint32_t>(id.value())).wall_error());
+    return *errors.rbegin() - *errors.begin();
   }
 
   bool keeps_majorities_without(NodeId node) const {
@@ -212,11 +221,16 @@ class Examination {
     may("catalogue_copies_missing", some_away);
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
-    // A node that is away may have missed the upgrade from the older levels.
-    may("upgrade_pending",
-        !cluster_.serves_all_features() || (plan_.older_levels != 0 && some_away));
-    // A standby falls behind while a shard of its primary has no majority.
-    may("site_lagging", some_away);
+    const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {
+      return cluster_.config(static_cast<uint32_t>(each.first.value())).feature_level <
+             cluster_.config(node_).feature_level;
+    });
+    // A node that is away may have been upgraded before its shards have heard of it.
+    may("upgrade_pending", some_are_older || !cluster_.serves_all_features() ||
+                               (plan_.older_levels != 0 && some_away));
+    // A standby falls behind while a shard of its primary has no majority. The lag is the
+    // difference of two nodes' times, so it includes the difference of their clocks.
+    may("site_lagging", some_away || truth_.clocks_apart() > kHalfOfUnusualLag);
     may("site_writes_stopped", plan_.max_lag_ms != 0 && some_away);
     may("clock_wrong", plan_.has(FaultKind::kClock));
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));

@@ -44,7 +44,8 @@ void site_not_fenced(const Facts& facts, Findings& out) {
 
 void site_lagging(const Facts& facts, Findings& out) {
   if (facts.site.lag <= kUnusualLag) return;
-  out.push_back({"the standby is more than " + format_duration_ms(to_ms(kUnusualLag)) + " behind",
+  out.push_back({"the standby is more than " + format_duration_ms(to_ms(kUnusualLag)) + " behind" +
+                     (facts.clocks_agree ? "" : ", or seems so because the clocks differ"),
                  "reads of the standby are outdated, and a promotion would lose more",
                  kSeeSiteStatus});
 }
