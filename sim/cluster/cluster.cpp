@@ -301,6 +301,7 @@ void Cluster::boot(uint32_t node) {
   for (const auto& callback : on_boot_)
     callback(node);
   slot.in_order = false;
+  last_boot_ = world_.now();
   clocks_.started(NodeId(node));
   slot.machine.boot([this, &slot](Runtime& runtime) { main(slot, runtime); });
 }

@@ -67,6 +67,8 @@ class Cluster {
   bool running(uint32_t node) { return machine(node).running(); }
   // No effect if the node runs.
   void boot(uint32_t node);
+  // When any node was last started.
+  Instant last_boot() const { return last_boot_; }
   // While the node is held down, boot() has no effect.
   void hold_down(uint32_t node, bool held) { slots_.at(node - 1)->held_down = held; }
   // Called with the number of a node that is about to start.
@@ -321,6 +323,7 @@ class Cluster {
   uint32_t weak_ = kAll;
   std::vector<std::function<void(uint32_t, Exit)>> on_exit_;
   std::vector<std::function<void(uint32_t)>> on_boot_;
+  Instant last_boot_{};
   std::vector<StoreWrapper> store_wrappers_;
   router::RouterObserver* router_watch_ = nullptr;
   std::function<Calm()> calm_ = [] { return Calm(); };

@@ -142,7 +142,8 @@ void AdvisedOperator::repair(ApiClient& client) {
 void AdvisedOperator::give_up_drains(ApiClient& client, uint32_t asked) {
   const auto is_other = [](const Condition& each) {
     return each.severity != node::health::Severity::kNotice && each.id != "moves_stuck" &&
-           !each.next.starts_with("keep all nodes running");
+           !each.next.starts_with("keep all nodes running") &&
+           each.next != "join a node on another host";
   };
   if (may_end_ == nullptr || !may_end_() || std::ranges::any_of(last_conditions_, is_other)) return;
   for (const Condition& condition : last_conditions_) {

@@ -448,6 +448,9 @@ class OneRun {
       // The first release cannot correct a date that a majority of the clocks has put into the future.
       const bool can_correct = plan_.old_nodes == 0 || cluster_.serves_all_features();
       world_->run_for(kTimeHeals);
+      // The half minute begins again for a leader that has started meanwhile (docs/OPERATING.md).
+      const Instant settled = cluster_.last_boot() + kTimeHeals;
+      if (settled > world_->now()) world_->run_for(settled - world_->now());
       if (can_correct) history_.expect_right_times(world_->true_time());
     }
     s3_.write_again();
