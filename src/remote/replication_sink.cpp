@@ -88,15 +88,15 @@ shard::FeedCursor cursor_before(const feed::Change& change) {
   return {change.index, change.event->serial - 1};
 }
 
-bool has_rechecks(const Work& work, const KeyCopier& copier) {
-  return work.c.local.shard_level(copier.shard()) >= shard::kRechecks;
+bool has_rechecks(const Work& work) {
+  return work.shard_level() >= shard::kRechecks;
 }
 
 // Covers the unanswered requests. Without any, it covers whatever an interrupted delivery may have
 // sent, which began at the same event.
-void plan_recheck(Work& work, const KeyCopier& copier, shard::Scan& scan, bool all_keys) {
+void plan_recheck(Work& work, shard::Scan& scan, bool all_keys) {
   const std::vector<shard::Event> sent = std::exchange(work.unanswered, {});
-  if (!has_rechecks(work, copier)) return;
+  if (!has_rechecks(work)) return;
   const store::Delivery& delivery = work.delivery;
   const shard::FeedCursor& through = delivery.receipt.through;
   add_recheck(scan.rechecks,
@@ -160,8 +160,7 @@ Result<shard::Doubts> oldest_doubts(const Work& work, uint32_t limit) {
 
 // A round follows each new doubt, because it comes with an event or from a round.
 void plan_doubts(const Work& work, shard::Scan& scan) {
-  if (scan.doubts_due != WallTime() || work.c.local.shard_level(work.shard()) < shard::kDoubts)
-    return;
+  if (scan.doubts_due != WallTime() || work.shard_level() < shard::kDoubts) return;
   const auto oldest = oldest_doubts(work, 1);
   if (oldest.ok() && oldest->each.empty()) return;
   const WallTime since = oldest.ok() ? oldest->each.front().change.time : work.c.now();
@@ -261,13 +260,12 @@ Progress replicate(Work& work) {
     return {0, outdated, scan};
   }
   KeyCopier copier(work, *rules, scan);
-  if (std::exchange(scan.interrupted, false))
-    plan_recheck(work, copier, scan, scan.after.has_value());
+  if (std::exchange(scan.interrupted, false)) plan_recheck(work, scan, scan.after.has_value());
   // The requests of the former primary may be late too, and their keys are not known here.
   // It may have sent some until it was fenced, which counts as a takeover.
   const uint64_t site_epoch = work.delivery.site_epoch + work.takeovers;
-  if (has_rechecks(work, copier) && std::exchange(scan.site_epoch, site_epoch) != site_epoch) {
-    plan_recheck(work, copier, scan, /*all_keys=*/true);
+  if (has_rechecks(work) && std::exchange(scan.site_epoch, site_epoch) != site_epoch) {
+    plan_recheck(work, scan, /*all_keys=*/true);
     scan.doubts_due = scan.rechecks.back().due;
   }
   note_if_unsure(work, scan);
@@ -276,7 +274,7 @@ Progress replicate(Work& work) {
         scan.has_due_recheck(work.c.now()) ? go_on_rechecking(work, copier, scan) : Status();
     if (done.ok()) done = go_on_with_doubts(work, copier, scan);
     if (done.ok()) done = go_on_scanning(work, copier, scan);
-    if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/true);
+    if (!work.unanswered.empty()) plan_recheck(work, scan, /*all_keys=*/true);
     return done;
   };
   // Each goes first in every other round, so that neither starves.
@@ -284,7 +282,7 @@ Progress replicate(Work& work) {
   if (work.delivery.receipt.lease % 2 == 0) out.failure = scan_and_recheck();
   if (out.failure.ok())
     out = follow_changes(work, copier, work.delivery.changes, /*rechecks=*/false);
-  if (!work.unanswered.empty()) plan_recheck(work, copier, scan, /*all_keys=*/false);
+  if (!work.unanswered.empty()) plan_recheck(work, scan, /*all_keys=*/false);
   if (out.failure.ok()) out.failure = scan_and_recheck();
   plan_doubts(work, scan);
   if (scan.failed > 0 && scan.again == WallTime())
