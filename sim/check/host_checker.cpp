@@ -28,7 +28,10 @@ bool needs_another_host(const Cluster& cluster, const node::health::Condition& c
   std::set<std::string> hosts;
   for (const NodeId id : registry.active())
     hosts.insert(cluster.config(static_cast<uint32_t>(id.value())).host);
-  if (hosts.contains("") || hosts.size() >= registry.copies()) return false;
+  // Shard 0 may have kept more voters than the other shards have copies.
+  const size_t voters = cluster.raft().members(GroupId(0)).voters.size();
+  const size_t wanted = std::max(registry.copies(), std::min<size_t>(voters, registry.factor));
+  if (hosts.contains("") || hosts.size() >= wanted) return false;
   // While a node leaves, the operator can still give up its drain.
   const bool all_stay = registry.active().size() == registry.nodes.size();
   return condition.next == "join a node on another host" &&
@@ -100,7 +103,9 @@ std::string HostChecker::wrong_copies() const {
   for (uint32_t node = 1; node <= plan_.nodes; ++node)
     ever.emplace(node);
   const size_t founded = plan_.founders() == 2 ? 1 : std::min(3U, plan_.founders());
-  const size_t kept = plan_.has(FaultKind::kReplicas) ? 1 : founded;
+  // A restarted shard has one voter, and gets further ones only on other hosts.
+  const bool may_have_fewer = plan_.has(FaultKind::kReplicas) || cluster_.raft().has_seen_restart();
+  const size_t kept = may_have_fewer ? 1 : founded;
   const size_t min_copies =
       std::min<size_t>(registry.factor, std::max(by_host(registry.active()).size(), kept));
   const size_t max_copies = std::max<size_t>(by_host(ever).size(), std::min(3U, plan_.founders()));

@@ -89,6 +89,7 @@ class RaftChecker {
   // Whether the node is a member, and its disk has all committed entries.
   bool has_all_committed(NodeId node, GroupId group) const;
 
+  bool has_seen_restart() const { return has_seen_restart_; }
   // From now on an operator may restart shards that have lost their majority
   // (shard/recovery/restart.h). The host commits its log alone, and must then have applied every
   // committed entry. `members_in_state`: those that the replica has just loaded.
@@ -123,6 +124,8 @@ class RaftChecker {
   }
   // An operator has told the other nodes to accept the new disk.
   void let_in(NodeId node) { refused_.erase(node); }
+  // The other nodes must refuse it, so that no request reaches its replicas.
+  bool is_refused(NodeId node) const { return refused_.contains(node); }
   bool somebody_swapped() const { return !refused_.empty(); }
 
   // Events from the hooks of a node.
@@ -204,6 +207,7 @@ class RaftChecker {
   std::map<GroupId, Group> groups_;
   MembersInState members_in_state_;  // null: no restarts are expected
   OnRestart on_restart_;
+  bool has_seen_restart_ = false;
   std::function<DiskId(NodeId)> disk_of_ = [](NodeId /*node*/) { return DiskId(); };
   std::map<NodeId, DiskId> used_disks_;  // the last of each node that has entered a term
   std::set<NodeId> lost_;

@@ -206,6 +206,7 @@ class Cluster {
   bool keeps_role() const { return keeps_role_; }
 
   RaftChecker& raft() { return raft_; }
+  const RaftChecker& raft() const { return raft_; }
   // Whether a replica was made to differ from the others.
   bool diverges() const { return !audits_.spoiled().empty(); }
   Verdict& verdict() { return verdict_; }

@@ -257,14 +257,18 @@ void host_shared(const Facts& facts, Findings& out) {
                    "so, choose a shorter name"});
   }
   if (!registry.has_hosts()) return;
-  const auto shards = std::ranges::count_if(registry.shards, [&](const auto& shard) {
-    return registry.one_per_host(shard.voters).size() < shard.voters.size();
-  });
+  uint64_t shards = 0;
+  // A shard keeps its voters even if other shards were restarted, and have fewer copies.
+  size_t hosts_needed = registry.copies();
+  for (const placement::ShardRecord& shard : registry.shards) {
+    if (registry.one_per_host(shard.voters).size() == shard.voters.size()) continue;
+    ++shards;
+    hosts_needed = std::max(hosts_needed, std::min<size_t>(shard.voters.size(), registry.factor));
+  }
   if (shards > 0) {
-    out.push_back({counted(static_cast<uint64_t>(shards), "shard has", "shards have") +
-                       " several copies on one host",
+    out.push_back({counted(shards, "shard has", "shards have") + " several copies on one host",
                    "none, but the loss of that host may stop or lose these shards",
-                   registry.active_hosts() >= registry.copies()
+                   registry.active_hosts() >= hosts_needed
                        ? "keep all nodes running while the copies move"
                        : kJoinAnotherHost});
   }

@@ -451,6 +451,18 @@ TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
   }
 }
 
+TEST(HealthConditions, ACrowdedCatalogueNeedsAnotherHost) {
+  WellNode node;
+  for (auto& [id, record] : node.registry.nodes)
+    record.host = id == NodeId(1) ? "a" : "b";
+  node.facts.host = "a";
+  // The other shards were restarted with one voter, so the cluster counts on two copies.
+  for (size_t shard = 1; shard < node.registry.shards.size(); ++shard)
+    node.registry.shards[shard].voters = node.registry.shards[shard].target.voters = ids({1});
+  ASSERT_EQ(node.registry.copies(), 2U);
+  EXPECT_EQ(node.condition("host_shared").next, "join a node on another host");
+}
+
 TEST(HealthConditions, SurviveJsonAndMergeByTheirWords) {
   WellNode one(3, 1);
   WellNode two(3, 2);
