@@ -45,7 +45,8 @@ void VoteChecker::ask_damaged(NodeId node, GroupId group) {
   const auto lost = newest_applied(group, raft_.lost_entries(node, group));
   if (!lost || !cluster_.running(number) || !cluster_.is_observed()) return;
   world_.at(world_.now() + kAskEvery, [=, this] { ask_damaged(node, group); });
-  if (!cluster_.takes_part(number)) return;
+  // An old copy of a disk cannot know what it lacks. DiskSwaps checks that nobody talks to it.
+  if (!cluster_.takes_part(number) || raft_.is_refused(node)) return;
   const auto* const replica =
       cluster_.node(number)->parts().replicas->group(static_cast<uint32_t>(group.value()));
   const auto before = raft_.history(group).find(LogIndex(lost->first.value() - 1));
