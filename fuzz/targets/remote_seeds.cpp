@@ -71,12 +71,12 @@ void remote_commands(Seeds& seeds) {
       {"forget-removals", shard::ForgetRemovals{1, "far", "k", {2}}},
       {"change-doubts", shard::ChangeDoubts{1, "far", {{}}, {{}}}},
       {"set-label", shard::SetLabel{"b", 1, 1, "k", 2, 2, "COLD"}},
-      {"begin-move", shard::BeginMove{{}, 3, object}},
-      {"finish-move", shard::FinishMove{{}, 3, object}},
-      {"begin-local-copy", shard::BeginLocalCopy{{}, 1, 2}},
-      {"keep-local-copy", shard::KeepLocalCopy{{}, 3, {4, 15, 10, {1, 2}}}},
-      {"note-tier-error", shard::NoteTierError{{}, "COLD", "down", 3, 1s, true}},
-      {"forget-retired", shard::ForgetRetired{{}, {{object}}}},
+      {"begin-move", shard::BeginMove{3, object}},
+      {"finish-move", shard::FinishMove{3, object}},
+      {"begin-local-copy", shard::BeginLocalCopy{1, 2}},
+      {"keep-local-copy", shard::KeepLocalCopy{3, {4, 15, 10, {1, 2}}}},
+      {"note-tier-error", shard::NoteTierError{"COLD", "down", 3, 1s, true}},
+      {"forget-retired", shard::ForgetRetired{{{object}}}},
   };
   for (const auto& [name, payload] : commands)
     seeds.add("shard_codec", name, "\x00"s + shard::encode(shard::command_of(payload)));

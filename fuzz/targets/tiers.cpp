@@ -7,7 +7,7 @@
 #include "base/format/archive.h"
 #include "fuzz/targets/source.h"
 #include "fuzz/targets/targets.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/codec.h"
 #include "shard/query.h"
 #include "shard/shard.h"
@@ -38,20 +38,20 @@ class MovingShard {
       case 3:
         return label(key, "");
       case 4:
-        moves_.push_back({{}, body, {tier, 9, std::to_string(moves_.size())}});
-        run(shard::BeginMove{{}, body, moves_.back().object});
+        moves_.push_back({body, {tier, 9, std::to_string(moves_.size())}});
+        run(shard::BeginMove{body, moves_.back().object});
         return;
       case 5:
         if (!moves_.empty()) run(moves_[source.below(moves_.size())]);
         return;
       case 6:
-        run(shard::KeepLocalCopy{{}, body, bytes_as(run(shard::BeginLocalCopy{{}, 1, 1}).version)});
+        run(shard::KeepLocalCopy{body, bytes_as(run(shard::BeginLocalCopy{1, 1}).version)});
         return;
       case 7:
-        run(shard::NoteTierError{{}, tier, "down", body, 1s, key == "k"});
+        run(shard::NoteTierError{tier, "down", body, 1s, key == "k"});
         return;
       case 8:
-        run(shard::ForgetRetired{{}, work(tier).retired});
+        run(shard::ForgetRetired{work(tier).retired});
         return;
       default:
         now_ += 1s;

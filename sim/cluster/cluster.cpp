@@ -12,7 +12,7 @@
 #include "node/parts.h"
 #include "node/recovery/new_cluster.h"
 #include "shard/buckets/usage.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/read_value.h"
 #include "sim/check/stored_bodies.h"
 #include "sim/cluster/node_config.h"

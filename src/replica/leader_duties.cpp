@@ -111,7 +111,7 @@ void DateCorrector::watch() {
 }
 
 void DateCorrector::tick() {
-  if (ahead_since_ == kNever || shard_.applier.level() < shard::CorrectTime::kLevel) return;
+  if (ahead_since_ == kNever || shard_.applier.level() < shard::CorrectTime::kTraits.level) return;
   const Instant instant = shard_.services.runtime.clock().now();
   if (instant - ahead_since_ < kCorrectionDelay || !shard_.propose(shard::CorrectTime()).ok())
     return;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "runtime/disk.h"
 #include "salvage/old_stores.h"
 

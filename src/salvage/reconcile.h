@@ -1,4 +1,4 @@
-// Makes the rows of an inexact merge consistent, as shard/check_rows.h requires, and reports the
+// Makes the rows of an inexact merge consistent, as check_rows.h requires, and reports the
 // losses. Derived rows are recomputed: counts, expiries, index entries and descriptions of large
 // bodies.
 #pragma once

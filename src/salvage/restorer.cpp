@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "salvage/replay.h"
-#include "shard/check_rows.h"
 #include "shard/coding/rows.h"
 #include "shard/command.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/placement.h"

@@ -222,14 +222,45 @@ template <typename T>
 constexpr uint8_t kKindOf = Payload::kIndexOf<T>;
 
 template <typename T>
-constexpr uint32_t level_of_kind() {
-  if constexpr (requires { T::kLevel; }) return T::kLevel;
-  return 0;
+constexpr bool kHasOperations = requires(T command) {
+  command.operations;
+};
+template <typename T>
+constexpr bool kHasLargeBody = requires(T command) {
+  command.large;
+};
+
+template <typename T>
+consteval CommandTraits checked_traits() {
+  constexpr CommandTraits kOwn = T::kTraits;
+  if constexpr (std::is_base_of_v<Put, T> || std::is_base_of_v<Delete, T>)
+    static_assert(kOwn.locking == Locking::kKey, "a write of one object locks its key");
+  static_assert((kOwn.locking == Locking::kOperations) == kHasOperations<T>,
+                "a command with operations locks their keys");
+  static_assert((kOwn.bodies == LargeBodies::kNamed) ==
+                    (kHasOperations<T> || kHasLargeBody<T> || std::is_same_v<T, PutPart>),
+                "chunks_in() finds large bodies only in `operations`, `large` and PutPart::body");
+  return kOwn;
 }
-constexpr auto kGrows =
-    Payload::with_types([]<typename... T>() { return std::array{T::kGrows...}; });
-constexpr auto kLevels =
-    Payload::with_types([]<typename... T>() { return std::array{level_of_kind<T>()...}; });
+
+// Inherited traits are the same object as those of the base, so they give the same Declaration.
+template <const CommandTraits*>
+struct Declaration {};
+
+// "Duplicate base type" here: a command inherits kTraits from another one. Declare its own.
+template <typename... Commands>
+struct EachCommandDeclaresItsOwnTraits : Declaration<&Commands::kTraits>... {
+  static constexpr std::array kByKind = {checked_traits<Commands>()...};
+};
+
+constexpr auto kTraitsByKind = Payload::with_types(
+    []<typename... T>() { return EachCommandDeclaresItsOwnTraits<T...>::kByKind; });
+
+// Null: the bytes are too short, or the command is of a later release.
+const CommandTraits* traits_in(std::string_view encoded) {
+  const size_t kind = kind_of(encoded);
+  return kind < kTraitsByKind.size() ? &kTraitsByKind.at(kind) : nullptr;
+}
 
 // The level of the newest field in an encoded command.
 uint32_t level_of_fields(std::string_view encoded) {
@@ -246,6 +277,10 @@ const T* as(const Payload& payload) {
     if constexpr (std::is_base_of_v<T, std::decay_t<decltype(p)>>) return &p;
     return nullptr;
   });
+}
+
+const CommandTraits& traits_of(const Payload& payload) {
+  return kTraitsByKind.at(payload.index());
 }
 
 const Put* put_of(const Payload& payload) {
@@ -335,28 +370,9 @@ Buffer encode_around_body(const Command& command) {
 }
 
 std::string_view kind_name(std::string_view encoded) {
-  // clang-format off
-  static constexpr std::array<std::string_view, kGrows.size()> kNames = {
-      "Put", "Delete", "retired", "ActivateBucket", "BeginDelete", "DecideDelete", "FinishRemove",
-      "FinishReopen", "InstallRow", "CloseRowIfEmpty", "ReopenRow", "RemoveRow", "PutIf",
-      "DeleteIf", "retired", "BeginOwnedDelete", "CreateUser", "DeleteUser", "SetUserState",
-      "CreateKey", "DeleteKey", "SetKeyState", "CreateBucket", "Audit", "BeginBody", "DropBody",
-      "PutLarge", "BeginUpload", "PutPart", "CompleteUpload", "AbortUpload", "ReplaceMetadata",
-      "CorrectTime", "RaiseLevel", "BeginCount", "EndCount", "SetTags", "Batch", "Prepare",
-      "Decide", "Finish", "Forget", "Fence", "Configure", "SetLock", "SetAcl", "PutPolicy",
-      "DeletePolicy", "CreateGroup", "DeleteGroup", "AttachPolicy", "JoinGroup", "TrimFeed",
-      "ExpireObjects", "LeaseFeed", "AckFeed", "BuildIndex", "DropIndex", "ReleaseHeld",
-      "RestoreUsers", "PutRegistry", "CreateTenant", "DeleteTenant", "SetQuota", "PutEntity",
-      "DeleteProvider", "ExtendLease", "ResendEvent", "BeginCoding", "FinishCoding", "MoveSlot",
-      "SwitchSlot", "ForgetFragments", "UpdateKey", "RecordKeyUses", "RecordSignIn", "Rename",
-      "Append", "ChangeSite", "SetSite", "TrimSiteFeed", "BeginCopy", "KeepCopy", "Stage", "Publish",
-      "DropStaged", "NoteCopy", "ForgetRemovals", "SetLabel", "BeginMove", "FinishMove",
-      "BeginLocalCopy", "KeepLocalCopy", "NoteTierError", "ForgetRetired", "ChangeDoubts"};
-  // clang-format on
-  static_assert(!kNames.back().empty(), "a command has no name");
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
-  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
-  return kind < kNames.size() ? kNames.at(kind) : "unknown";
+  const CommandTraits* const traits = traits_in(encoded);
+  return traits != nullptr ? traits->name : "unknown";
 }
 
 namespace {
@@ -374,7 +390,8 @@ bool can_make_room(const Configure& configure) {
 bool takes_space(std::string_view encoded) {
   if (encoded.size() < kFixedBytes) return true;
   const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
-  if (kind >= kGrows.size()) return true;  // what a later release sends may be large
+  const CommandTraits* const traits = traits_in(encoded);
+  if (traits == nullptr) return true;  // what a later release sends may be large
   if (kind == kKindOf<Configure>) {
     const auto command = decode_command(encoded);
     return !command.ok() || !can_make_room(get<Configure>(command->payload));
@@ -401,7 +418,7 @@ bool takes_space(std::string_view encoded) {
              return item.body == SiteItem::Body::kAttached;
            });
   }
-  if (kind != kKindOf<Batch> && kind != kKindOf<Prepare>) return kGrows[kind];
+  if (kind != kKindOf<Batch> && kind != kKindOf<Prepare>) return traits->space == SpaceUse::kGrows;
   const auto command = decode_command(encoded);
   const auto any_put = [](const auto& operations) {
     return std::any_of(operations.begin(), operations.end(),
@@ -414,8 +431,8 @@ bool takes_space(std::string_view encoded) {
 
 uint32_t level_of(std::string_view encoded) {
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
-  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
-  return kind < kLevels.size() ? std::max(kLevels[kind], level_of_fields(encoded)) : UINT32_MAX;
+  const CommandTraits* const traits = traits_in(encoded);
+  return traits != nullptr ? std::max(traits->level, level_of_fields(encoded)) : UINT32_MAX;
 }
 
 std::optional<Audit> audit_in(std::string_view encoded) {
@@ -431,23 +448,15 @@ size_t kind_of(std::string_view encoded) {
 }
 
 bool needs_sync(std::string_view encoded) {
-  if (encoded.size() <= kKindAt) return false;
-  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
-  // The other site acts on these at once, and would not learn that they were lost.
-  if (kind >= kKindOf<ChangeSite> && kind <= kKindOf<DropStaged>) return true;
-  // A remote object that no row names would never be deleted, and neither would a retired one.
-  if (kind == kKindOf<BeginMove> || kind == kKindOf<FinishMove>) return true;
-  return kind >= kKindOf<BeginCoding> && kind <= kKindOf<ForgetFragments>;
+  const CommandTraits* const traits = traits_in(encoded);
+  return traits != nullptr && traits->syncing == Syncing::kAlways;
 }
 
 std::vector<LargeBody> chunks_in(std::string_view encoded) {
-  if (encoded.size() <= kFixedBytes) return {};
-  const auto kind = static_cast<uint8_t>(encoded[kKindAt]);
-  const bool several = kind == kKindOf<Batch> || kind == kKindOf<Prepare>;
-  const bool one = kind == kKindOf<PutLarge> || kind == kKindOf<PutPart> ||
-                   kind == kKindOf<Append> || kind == kKindOf<KeepCopy> ||
-                   kind == kKindOf<KeepLocalCopy>;
-  if (several ? encoded[kFixedBytes] == 0 : !one) return {};
+  const CommandTraits* const traits = encoded.size() > kFixedBytes ? traits_in(encoded) : nullptr;
+  if (traits == nullptr || traits->bodies == LargeBodies::kNone) return {};
+  // The first byte of operations says whether any has a large body (txn/codec.h).
+  if (traits->locking == Locking::kOperations && encoded[kFixedBytes] == 0) return {};
   const auto command = decode_command(encoded);
   if (!command.ok()) return {};
   std::vector<LargeBody> out;

@@ -44,17 +44,16 @@ struct Session {
   bool operator==(const Session&) const = default;
 };
 
-// Each kind of command declares:
-//   kLocks  which locked keys it waits for (Locking, types.h). An inherited one does not compile.
-//   kGrows  whether the state stays larger after it: a new object, bucket, user or key. A full
-//           disk refuses only those. takes_space() has the exceptions.
-//   kLevel  optional: it is proposed only in shards that have reached that feature level
-//           (features.h). The same holds for a command with a field of a level.
+// Each kind of command declares its `kTraits` (command_traits.h).
 
 // Objects. (incarnation, epoch) are the bucket's as the sender knows them.
 struct Put {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"Put",
+                                         kFirstRelease,
+                                         Locking::kKey,
+                                         SpaceUse::kGrows,
+                                         Syncing::kByPolicy,
+                                         LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -63,8 +62,8 @@ struct Put {
   std::string_view body;  // not owned: of the sender, or of the decoded bytes
 };
 struct Delete {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"Delete",        kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -74,13 +73,15 @@ struct Delete {
 // The same under a condition, or under an id of the client's own: then what was answered is
 // remembered (outcomes.h) and a retry of the client gets it again.
 struct PutIf : Put {
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"PutIf",          kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   Precondition when;
   RequestDigest request;
   SourceVersion source = {};
 };
 struct DeleteIf : Delete {
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"DeleteIf",      kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   Precondition when;
   RequestDigest request;
   std::optional<uint64_t> id = {};  // deletes that version for good: see ObjectRecord::id
@@ -94,7 +95,8 @@ struct DeleteIf : Delete {
 
 // The same with a large body, which is a draft until then: kNoBody.
 struct PutLarge : PutIf {
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"PutLarge",       kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   LargeBody large;
 };
 // Adds bytes to the end of an object, or creates it. Of `Put::attributes` an existing object takes
@@ -102,8 +104,8 @@ struct PutLarge : PutIf {
 // kWrongOffset, kTooManyParts, kNoBody; kCondition with kNotFound: there is no object at an offset
 // above 0; kPartChanged: the object is not `onto`, or `large` is empty.
 struct Append : PutLarge {
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kAppends;
+  static constexpr CommandTraits kTraits{"Append",         kAppends,           Locking::kKey,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   uint64_t offset = 0;              // the size that the object must have
   std::optional<BodyId> onto = {};  // its body as the sender has seen it
   uint64_t sealed_as = 0;           // as in ObjectPart
@@ -117,23 +119,23 @@ struct Append : PutLarge {
 // but etag and checksums: what else an object has was said at the beginning. kNoUpload,
 // kPartChanged.
 struct CompleteUpload : PutIf {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"CompleteUpload", kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kNone,  Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t upload = 0;
   std::vector<ChosenPart> parts;  // ascending by number; else kInvalidArgument
 };
 // Gives the object other attributes; its bytes stay what they are. kPartChanged: it is not that
 // version any more.
 struct ReplaceMetadata : PutIf {
-  static constexpr Locking kLocks = Locking::kKey;
+  static constexpr CommandTraits kTraits{"ReplaceMetadata", kFirstRelease,      Locking::kKey,
+                                         SpaceUse::kGrows,  Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t version = 0;
 };
 
 // Replaces the tags of an object, and nothing else of it. kNotFound: there is none.
 struct SetTags {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kObjectTags;
+  static constexpr CommandTraits kTraits{"SetTags",        kObjectTags,        Locking::kKey,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -144,9 +146,8 @@ struct SetTags {
 
 // Changes the object lock of a version: its retention, or its legal hold. kNotFound, kRetained.
 struct SetLock {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kConfiguration;
+  static constexpr CommandTraits kTraits{"SetLock",       kConfiguration,     Locking::kKey,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -160,9 +161,8 @@ struct SetLock {
 // Replaces the access control list of a version. kNotFound; kPartChanged: it is not what the sender
 // has seen, who may have had the right to change it from the former list.
 struct SetAcl {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kAccessLists;
+  static constexpr CommandTraits kTraits{"SetAcl",         kAccessLists,       Locking::kKey,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -175,8 +175,8 @@ struct SetAcl {
 // The catalogue record of a bucket (shard 0). kPermissionDenied if the user does not exist any
 // more, or the bucket is another owner's. CREATING of the same owner is joined.
 struct CreateBucket {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"CreateBucket",   kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint32_t partitions = 1;
   uint64_t owner = 0;
@@ -187,34 +187,34 @@ struct CreateBucket {
   Pairs settings = {};        // first items of BucketRecord::configuration; needs kFirstSettings
 };
 struct ActivateBucket {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"ActivateBucket", kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone,  Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
 };
 struct BeginDelete {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"BeginDelete",   kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
 };
 // Compare-and-set: DELETING(epoch) -> REMOVING(epoch), or -> REOPENING(epoch + 1).
 struct DecideDelete {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"DecideDelete",  kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
   bool remove = false;
 };
 struct FinishRemove {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"FinishRemove",  kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
 };
 struct FinishReopen {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"FinishReopen",  kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -224,9 +224,8 @@ struct FinishReopen {
 // REOPENING(epoch + 1): the partitions learn the new epoch as after a delete that was given up, so
 // any driver can finish the change. kAborted: the record is another one.
 struct Configure {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kConfiguration;
+  static constexpr CommandTraits kTraits{"Configure",      kConfiguration,     Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -237,8 +236,8 @@ struct Configure {
 
 // The row of a bucket in one of its partitions.
 struct InstallRow {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"InstallRow",    kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -251,20 +250,24 @@ struct InstallRow {
 };
 // kFailedPrecondition: it has objects, or with kCut: deletes that `awaited` remotes must repeat.
 struct CloseRowIfEmpty : InstallRow {
-  static constexpr Locking kLocks = Locking::kBucket;
+  static constexpr CommandTraits kTraits{"CloseRowIfEmpty", kFirstRelease,      Locking::kBucket,
+                                         SpaceUse::kNone,   Syncing::kByPolicy, LargeBodies::kNone};
   std::vector<std::string> awaited = {};
 };
 struct ReopenRow : InstallRow {
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"ReopenRow",     kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 struct RemoveRow : InstallRow {
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"RemoveRow",     kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 
 // As BeginDelete, by a user: kPermissionDenied if the bucket is another owner's by then.
 struct BeginOwnedDelete {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"BeginOwnedDelete", kFirstRelease,
+                                         Locking::kNone,     SpaceUse::kNone,
+                                         Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t owner = 0;
 };
@@ -273,8 +276,8 @@ struct BeginOwnedDelete {
 // what a majority has held after the question at `index`; 0: there is nothing to say. See
 // replica/repair/audit.h.
 struct Audit {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"Audit",         kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t index = 0;
   uint64_t hash = 0;
 };
@@ -282,23 +285,21 @@ struct Audit {
 // The leader's answer to a date of the shard that lies in the future: the date falls to the entry's
 // log time. See log_time.h.
 struct CorrectTime {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = 1;
+  static constexpr CommandTraits kTraits{
+      "CorrectTime", 1, Locking::kNone, SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 
 // Deletes objects whose time to live is over, some at a time. From the leader.
 struct ExpireObjects {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kSelfManaged;
-  static constexpr uint32_t kLevel = kChangeFeeds;
+  static constexpr CommandTraits kTraits{"ExpireObjects", kChangeFeeds,       Locking::kSelfManaged,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 
 // The shard is at feature level `level` from this entry on. `name` is for a node that does not know
 // it.
 struct RaiseLevel {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"RaiseLevel",    kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint32_t level = 0;
   std::string name;
 };
@@ -306,18 +307,16 @@ struct RaiseLevel {
 // From this entry on the changes of the bucket count (shard/buckets/usage.h). For buckets of before feature
 // level 1.
 struct BeginCount {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = 1;
+  static constexpr CommandTraits kTraits{
+      "BeginCount", 1, Locking::kNone, SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   bool retained = false;  // counts BucketRow::retained instead of BucketRow::usage
   bool metadata = false;  // counts BucketRow::metadata instead
 };
 // What the bucket held right after the entry `since`, a BeginCount.
 struct EndCount {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = 1;
+  static constexpr CommandTraits kTraits{
+      "EndCount", 1, Locking::kNone, SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t since = 0;
   uint64_t objects = 0;
@@ -329,8 +328,8 @@ struct EndCount {
 // A kind that earlier builds had, and no released one has written. Its number is not used again.
 template <int N>
 struct Retired {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"retired",       kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 
 // The index is the kind on the wire: append only.
@@ -360,6 +359,7 @@ struct Command {
 };
 Command command_of(Payload payload, Session session = Session(), WallTime log_time = WallTime());
 
+const CommandTraits& traits_of(const Payload& payload);
 // The write in a payload, with or without a condition; null if it is another kind. Its body may be
 // elsewhere.
 const Put* put_of(const Payload& payload);
@@ -398,8 +398,8 @@ Reply refused(Detail why);  // ABORTED
 std::string encode(const Command& command);
 // The same bytes, if possible without a copy of Command::body: see Buffer::around().
 Buffer encode_around_body(const Command& command);
-// Whether the state is larger for good once the command has been applied: kGrows, but for those that
-// say more. REQUIRES: made by encode(), of any release.
+// Whether the state is larger for good once the command has been applied: SpaceUse, but for those
+// that say more. REQUIRES: made by encode(), of any release.
 bool takes_space(std::string_view encoded);
 // The name of the command's type, such as "Put".
 std::string_view kind_name(std::string_view encoded);

@@ -6,8 +6,8 @@
 // reached that level. So different releases can run side by side, and their replicas hold the same
 // bytes.
 //
-// To add a level, add a line and a constant here. Use the constant as `kLevel` of new commands
-// (command.h) and as the level of their added fields (codec.h).
+// To add a level, add a line and a constant here. Use the constant in the traits of new commands
+// (command_traits.h) and as the level of their added fields (codec.h).
 #pragma once
 
 #include <array>
@@ -48,6 +48,7 @@ inline constexpr std::array<std::string_view, 26> kFeatures = {
     "members that are disks",
     "owners of remotes, and sites that remember their partners",
 };
+inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
 inline constexpr uint32_t kTransactions = 3;
 inline constexpr uint32_t kConfiguration = 4;

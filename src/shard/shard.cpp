@@ -178,7 +178,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   DRUMLIN_ASSIGN(const Reply reply, command.payload.visit([&](const auto& payload) {
     return shard::apply(c, payload);
   }));
-  check_command(c, locking_of(command.payload), obeys, reply);
+  check_command(c, traits_of(command.payload).locking, obeys, reply);
   DRUMLIN_TRY(move_unshared_parts(c));
   DRUMLIN_TRY(count_changes(c));
   DRUMLIN_TRY(record_events(c));

@@ -11,6 +11,7 @@
 
 #include "base/strong_id.h"
 #include "base/time.h"
+#include "shard/command_traits.h"
 #include "shard/features.h"
 
 namespace drumlin::shard {
@@ -62,16 +63,6 @@ enum class Detail : uint8_t {
   // With kFailedPrecondition: see Append.
   kWrongOffset = 17,
   kTooManyParts = 18,
-};
-
-// What a command must not touch while a prepared transaction has locked it. Every command states
-// this as `kLocks`; txn/locks.h turns it into claims.
-enum class Locking : uint8_t {
-  kNone,         // makes no Change of an object
-  kSelfManaged,  // changes only keys that its transaction holds, or skips locked keys itself
-  kKey,          // the object `key` of the bucket `incarnation`
-  kOperations,   // the keys of its `operations`
-  kBucket,       // every key of the bucket `incarnation`
 };
 
 // Header-like pairs, in the order in which they came.

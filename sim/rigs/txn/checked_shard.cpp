@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/invariants/lock_holders.h"
 #include "shard/invariants/row_owners.h"
 

@@ -125,7 +125,7 @@ Status TierMover::note_failure(const std::string& tier, uint32_t shard,
   const bool damaged = failure.is(Code::kCorrupt);
   const Duration delay =
       c_.settings.first_retry * (1U << std::min(row.failures, kMaxDelayDoublings));
-  shard::NoteTierError note{{}, tier, failure.message(), row.body.number, delay, damaged};
+  shard::NoteTierError note{tier, failure.message(), row.body.number, delay, damaged};
   if (damaged) {
     note.error = fmt::format("{}: {}", row.owner, failure.message());
     c_.observer.log.error("tier", "a body has failed",
@@ -173,7 +173,7 @@ Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
   const bool has_ended = succeeded > 0 || (usage->waiting == 0 && work.retired.empty());
   const std::string error = failed.message();
   if (usage->error == error || (failed.ok() && !has_ended)) return {};
-  return c_.write(shard, shard::NoteTierError{{}, tier, error}).status();
+  return c_.write(shard, shard::NoteTierError{tier, error}).status();
 }
 
 // Fails if the tier does not answer.

@@ -41,7 +41,7 @@ Result<Blob> TierReader::read(const shard::Relocation& row,
     return Status(Code::kUnavailable, fmt::format("the tier {} cannot be read now", tier));
   if (row.failures == 0) {
     const std::string error = fmt::format("{}: {}", row.owner, bytes.status().message());
-    c_.write(read.shard, shard::NoteTierError{{}, tier, error, row.body.number, {}, true})
+    c_.write(read.shard, shard::NoteTierError{tier, error, row.body.number, {}, true})
         .status()
         .ignore();
   }

@@ -62,7 +62,7 @@ Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
   // The command releases the local copy, so the object must be in the tier that was verified.
   DRUMLIN_CHECK_EQ(object.id, tier.record.id);
   if (c.local.shard_level(shard) < shard::kTierEtags) etag.clear();
-  return c.write(shard, shard::FinishMove{{}, row.body.number, object, std::move(etag)}).status();
+  return c.write(shard, shard::FinishMove{row.body.number, object, std::move(etag)}).status();
 }
 
 Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Entry& tier) {
@@ -90,7 +90,7 @@ Status upload_body(Context& c, uint32_t shard, const shard::Relocation& row, Ent
     return std::string(chunk.view());
   };
   return tier.server->with_memory(transfer::bytes_in_memory(what), [&]() -> Status {
-    DRUMLIN_ASSIGN(const auto begun, c.write(shard, shard::BeginMove{{}, row.body.number, object}));
+    DRUMLIN_ASSIGN(const auto begun, c.write(shard, shard::BeginMove{row.body.number, object}));
     if (begun.code != Code::kOk) return {};
     c.runtime.probe("tier.move_begun");
     DRUMLIN_ASSIGN(const auto stored, transfer::upload(tier.server->client(), what, body));
@@ -130,13 +130,13 @@ Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row,
                              c.deadline()));
   }
   DRUMLIN_TRY(chunks.finish(spread, leader(), shard, copy, c.deadline()));
-  DRUMLIN_ASSIGN(const auto kept, c.write(shard, shard::KeepLocalCopy{{}, row.body.number, copy}));
+  DRUMLIN_ASSIGN(const auto kept, c.write(shard, shard::KeepLocalCopy{row.body.number, copy}));
   return kept.code == Code::kOk ? Status() : Status(Code::kAborted);
 }
 
 Status fetch_body(Context& c, uint32_t shard, const shard::Relocation& row) {
   DRUMLIN_ASSIGN(const auto begun,
-                 c.write(shard, shard::BeginLocalCopy{{}, c.origin.node.value(), c.origin.boot}));
+                 c.write(shard, shard::BeginLocalCopy{c.origin.node.value(), c.origin.boot}));
   if (begun.code != Code::kOk) return {Code::kUnavailable, "the shard takes no local copy now"};
   const Status filled = fill_local_copy(c, shard, row, begun.version);
   if (filled.ok()) c.runtime.probe("tier.restored");

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
+#include "base/concurrency/no_yield.h"
 #include "replica/coding/coder.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/body_owners.h"
 
 namespace drumlin::replica {
@@ -25,6 +26,7 @@ void add_names(const std::vector<std::string>& more, std::set<std::string>& name
 }  // namespace
 
 Status Verifier::begin(Task task) {
+  const NoYield no_yield;
   if (report_.running) return {Code::kFailedPrecondition, "a verification is under way"};
   report_ = {};
   report_.task = task;

@@ -17,9 +17,8 @@ namespace drumlin::shard {
 
 // Deletes held bodies. From the leader.
 struct ReleaseHeld {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"ReleaseHeld",   kCapture,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   std::vector<BodyId> bodies;
   void fields(auto& a) { a(incarnation, bodies); }

@@ -83,15 +83,11 @@ struct RetiredBody {
   void fields(auto& a) { a(body, since); }
 };
 
-struct CodingCommand {
-  static constexpr uint32_t kLevel = kErasureCoding;
-  static constexpr bool kGrows = false;
-};
-
 // Drops the open attempt, and opens one whose number is Reply::version. `set` 0: in a new set on
 // these nodes, whose id and assignments have that number too. kAborted: the set is gone or moving.
-struct BeginCoding : CodingCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct BeginCoding {
+  static constexpr CommandTraits kTraits{"BeginCoding",   kErasureCoding,   Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t set = 0;
   coding::Scheme scheme;
   std::vector<uint64_t> nodes;
@@ -101,8 +97,9 @@ struct BeginCoding : CodingCommand {
   }
 };
 // Ends the attempt, and switches those of the bodies that still exist. kAborted: it is not open.
-struct FinishCoding : CodingCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct FinishCoding {
+  static constexpr CommandTraits kTraits{"FinishCoding",  kErasureCoding,   Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   struct Body {
     uint64_t number = 0;
     std::vector<uint32_t> crcs;  // as Coding::crcs
@@ -114,24 +111,27 @@ struct FinishCoding : CodingCommand {
 };
 // Names the successor of a slot; 0: none. Drops an open attempt in the set, whose fragments the
 // successor would not get. kAborted: there is no such slot.
-struct MoveSlot : CodingCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct MoveSlot {
+  static constexpr CommandTraits kTraits{"MoveSlot",      kErasureCoding,   Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t set = 0;
   uint32_t slot = 0;
   uint64_t node = 0;
   void fields(auto& a) { a(set, slot, node); }
 };
 // The successor has all fragments, and becomes the holder. kAborted: it is no longer the successor.
-struct SwitchSlot : CodingCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct SwitchSlot {
+  static constexpr CommandTraits kTraits{"SwitchSlot",    kErasureCoding,   Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t set = 0;
   uint32_t slot = 0;
   uint64_t assignment = 0;
   void fields(auto& a) { a(set, slot, assignment); }
 };
 // Removes these retired rows, so that their fragments are garbage.
-struct ForgetFragments : CodingCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct ForgetFragments {
+  static constexpr CommandTraits kTraits{"ForgetFragments", kErasureCoding,   Locking::kNone,
+                                         SpaceUse::kNone,   Syncing::kAlways, LargeBodies::kNone};
   struct Body {
     uint64_t number = 0;
     uint64_t attempt = 0;

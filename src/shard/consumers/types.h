@@ -166,9 +166,8 @@ struct LeaseTerms {
 // Reply::version names the lease. kFailedPrecondition: another lease has not expired, or
 // Attempts::next() differs from the purpose. kNotFound.
 struct LeaseFeed {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"LeaseFeed",     kCapture,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   std::string consumer;
   uint32_t ms = 0;
@@ -185,9 +184,8 @@ struct LeaseFeed {
 // Makes the latest lease last at least `ms` from now, even if it has expired. kFailedPrecondition:
 // it is not the latest, or has been acknowledged. kNotFound: no consumer has this name and id.
 struct ExtendLease {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kKeyPrimitives;
+  static constexpr CommandTraits kTraits{"ExtendLease",   kKeyPrimitives,     Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   std::string consumer;
   uint64_t id = 0;
@@ -199,9 +197,8 @@ struct ExtendLease {
 // Records an event for this consumer alone: one that was set aside, or for bucket replication one
 // that a former primary has given up. That one also leaves a Doubt, which no gap drops. kNotFound.
 struct ResendEvent {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kKeyPrimitives;
+  static constexpr CommandTraits kTraits{"ResendEvent",    kKeyPrimitives,     Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   std::string consumer;
@@ -214,9 +211,8 @@ struct ResendEvent {
 // or the lease belongs to a lost history (time/eras.h). kOk with kCondition: it came late, after
 // the events were leased again.
 struct AckFeed {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"AckFeed",       kCapture,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   std::string consumer;

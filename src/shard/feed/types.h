@@ -139,9 +139,8 @@ constexpr bool is_valid(Event::What what) {
 // `max_bytes`. kCut: there are more to remove. All events of a bucket that is gone are removed.
 // Events that a consumer has not acknowledged stay until the rest has more than `consumer_bytes`.
 struct TrimFeed {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kChangeFeeds;
+  static constexpr CommandTraits kTraits{"TrimFeed",      kChangeFeeds,       Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   WallTime before{};

@@ -88,9 +88,8 @@ struct IndexList {
 
 // Adds the next objects to an index that is not ready. kAborted: it is not built to `after`.
 struct BuildIndex {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"BuildIndex",     kCapture,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   struct Object {
     std::string key;
     BodyId body = {};                       // kJson: where `field` was read from
@@ -106,9 +105,8 @@ struct BuildIndex {
 
 // Removes entries of an index that was deleted. kCut: there are more. From the leader.
 struct DropIndex {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"DropIndex",     kCapture,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   uint64_t id = 0;
   void fields(auto& a) { a(incarnation, id); }

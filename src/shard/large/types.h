@@ -138,8 +138,8 @@ struct Part {
 
 // Commands on a bucket that the sender knows as (incarnation, epoch).
 struct BeginBody {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"BeginBody",      kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -148,13 +148,13 @@ struct BeginBody {
 };
 // If it is still a draft; else nothing.
 struct DropBody {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"DropBody",      kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t number = 0;
 };
 struct BeginUpload {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"BeginUpload",    kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -164,8 +164,8 @@ struct BeginUpload {
 };
 // kNoUpload, kNoBody. Takes the place of an earlier part of that number.
 struct PutPart {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"PutPart",        kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -179,8 +179,8 @@ struct PutPart {
 };
 // kNoUpload. All that it has is gone. Works on what a bucket that is gone has left, too.
 struct AbortUpload {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"AbortUpload",   kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;

@@ -19,9 +19,9 @@ struct StoredRegistry {
 
 // kAborted: the stored version is not `expected`.
 struct PutRegistry {
-  static constexpr bool kGrows = false;  // a full cluster must be able to grow
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kMembership;
+  // Counts as taking no space, because a full cluster must be able to grow.
+  static constexpr CommandTraits kTraits{"PutRegistry",   kMembership,        Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t expected = 0;
   StoredRegistry next;
   void fields(auto& a) { a(expected, next); }

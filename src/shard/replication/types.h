@@ -40,9 +40,8 @@ struct Doubt {
 // Replaces a receipt of a version, or of its Removal. kNotFound: there is neither. kCut: later
 // versions of the key are buried now.
 struct NoteCopy {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kRemotes;
+  static constexpr CommandTraits kTraits{"NoteCopy",      kRemotes,           Locking::kKey,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   std::string key;
@@ -56,9 +55,8 @@ struct NoteCopy {
 // Without a key: some removals and doubts of a remote that is no destination any more. kCut: there
 // are more.
 struct ForgetRemovals {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kRemotes;
+  static constexpr CommandTraits kTraits{"ForgetRemovals", kRemotes,           Locking::kNone,
+                                         SpaceUse::kNone,  Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   std::string remote;
   std::string key = {};
@@ -68,9 +66,10 @@ struct ForgetRemovals {
 
 // New doubts get the time of the entry.
 struct ChangeDoubts {
-  static constexpr bool kGrows = false;  // they are removed again
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kDoubts;
+  // Counts as taking no space, because the rows are removed again.
+  static constexpr CommandTraits kTraits{"ChangeDoubts",     kDoubts,
+                                         Locking::kNone,     SpaceUse::kNone,
+                                         Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t incarnation = 0;
   std::string remote;
   std::vector<Doubt> added = {};

@@ -168,9 +168,8 @@ struct SiteReport {
 // Stores what is set. kAborted: the record has another revision. Reply::version is the revision
 // after the command.
 struct ChangeSite {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"ChangeSite",    kSites,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   std::optional<SiteRecord> record = {};  // gets a new revision
   std::optional<SiteMoment> moment = {};
@@ -193,9 +192,8 @@ inline constexpr size_t kMaxKeptCuts = 1000;
 
 // Passes the record to a shard. kAborted: the shard has a later revision.
 struct SetSite {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"SetSite",       kSites,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   SiteRole role = SiteRole::kAlone;
   uint64_t epoch = 0;

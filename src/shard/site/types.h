@@ -194,9 +194,8 @@ struct ListLost {
 // Removes the feed up to `through`, and beyond that while it has more than `max_bytes`. kCut: there
 // is more to remove.
 struct TrimSiteFeed {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"TrimSiteFeed",  kSites,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t through = 0;
   uint64_t saved = 0;  // as in SiteFeedState
   uint64_t max_bytes = UINT64_MAX;
@@ -230,9 +229,8 @@ struct MissingCopies {
 
 // As BeginBody.
 struct BeginCopy {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"BeginCopy",      kSites,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   uint64_t node = 0;
   uint64_t boot = 0;
@@ -241,9 +239,8 @@ struct BeginCopy {
 // Keeps a draft as the copy of a large body of the primary, until an item takes it. kNotFound: the
 // draft is gone.
 struct KeepCopy {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"KeepCopy",       kSites,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kAlways, LargeBodies::kNamed};
   uint64_t revision = 0;
   uint64_t source = 0;
   LargeBody large;
@@ -254,9 +251,8 @@ struct KeepCopy {
 // number of staged ones. Of `progress` only the horizon is stored unless these are all.
 // kInvalidArgument: an item is malformed.
 struct Stage {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"Stage",          kSites,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   std::vector<SiteItem> items;
   std::vector<uint64_t> dropped;  // as in SitePage
@@ -268,9 +264,8 @@ struct Stage {
 
 // Applies some staged rows. Reply::message is an encoded Published. kCut: there are more.
 struct Publish {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"Publish",       kSites,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   std::string after;   // Published::last
   bool quiet = false;  // makes no events: the items are no changes, but the first contents
@@ -286,9 +281,8 @@ struct Published {
 
 // Deletes some staged rows and copies. kCut: there are more.
 struct DropStaged {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kSites;
+  static constexpr CommandTraits kTraits{"DropStaged",    kSites,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t revision = 0;
   void fields(auto& a) { a(revision); }
 };

@@ -100,9 +100,8 @@ struct TierUsages {
 // Changes the label of a version. kNotFound; kPartChanged: it is not `version`;
 // kFailedPrecondition: its body is inline, or it has no tier to restore from.
 struct SetLabel {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kKey;
-  static constexpr uint32_t kLevel = kRemotes;
+  static constexpr CommandTraits kTraits{"SetLabel",      kRemotes,           Locking::kKey,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string bucket;
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
@@ -115,23 +114,21 @@ struct SetLabel {
 };
 
 // The mover's commands. A full disk allows them, since they make room. Each site sends its own.
-struct MoverCommand {
-  static constexpr bool kGrows = false;
-  static constexpr uint32_t kLevel = kRemotes;
-};
 
 // Retires an earlier attempt. kAborted: the body needs no such upload. One that is stored needs it
 // if it has failed, and still has a local copy.
-struct BeginMove : MoverCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct BeginMove {
+  static constexpr CommandTraits kTraits{"BeginMove",     kRemotes,         Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t body = 0;
   TierObject object;
   void fields(auto& a) { a(body, object); }
 };
 // The mover has seen that the object is complete. Makes the attempt `stored`, and releases a local
 // copy that is not wanted. kAborted: the object is neither, and is retired.
-struct FinishMove : MoverCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct FinishMove {
+  static constexpr CommandTraits kTraits{"FinishMove",    kRemotes,         Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kAlways, LargeBodies::kNone};
   uint64_t body = 0;
   TierObject object;
   std::string etag = {};
@@ -141,24 +138,25 @@ struct FinishMove : MoverCommand {
   }
 };
 // As BeginBody.
-struct BeginLocalCopy : MoverCommand {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+struct BeginLocalCopy {
+  static constexpr CommandTraits kTraits{"BeginLocalCopy", kRemotes,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t node = 0;
   uint64_t boot = 0;
   void fields(auto& a) { a(node, boot); }
 };
 // kAborted: the draft is gone or has other bytes, or the body needs no copy.
-struct KeepLocalCopy : MoverCommand {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+struct KeepLocalCopy {
+  static constexpr CommandTraits kTraits{"KeepLocalCopy",  kRemotes,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   uint64_t body = 0;
   LargeBody large;
   void fields(auto& a) { a(body, large); }
 };
 // Sets TierUsage::error. With a body, that goes to the back of the queue for `delay`.
-struct NoteTierError : MoverCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct NoteTierError {
+  static constexpr CommandTraits kTraits{"NoteTierError", kRemotes,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string tier;
   std::string error;
   uint64_t body = 0;
@@ -167,8 +165,9 @@ struct NoteTierError : MoverCommand {
   void fields(auto& a) { a(tier, error, body, delay, damaged); }
 };
 // The tier has deleted them.
-struct ForgetRetired : MoverCommand {
-  static constexpr Locking kLocks = Locking::kNone;
+struct ForgetRetired {
+  static constexpr CommandTraits kTraits{"ForgetRetired", kRemotes,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::vector<RetiredObject> objects;
   void fields(auto& a) { a(objects); }
 };

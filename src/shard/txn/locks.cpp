@@ -265,34 +265,11 @@ void Locks::discard() {
 
 namespace {
 
-// An inherited kLocks is the same object as that of the base, so it gives the same Declaration.
-template <const Locking*>
-struct Declaration {};
-
-template <typename T>
-consteval Locking declared_locking() {
-  if constexpr (std::is_base_of_v<Put, T> || std::is_base_of_v<Delete, T>) {
-    static_assert(T::kLocks == Locking::kKey, "a write of one object locks its key");
-  }
-  static_assert((T::kLocks == Locking::kOperations) == requires(T t) { t.operations; },
-                "a command with operations locks their keys");
-  return T::kLocks;
-}
-
-// "Duplicate base type" here: a command inherits kLocks from another one. Declare it again.
-template <typename... Commands>
-struct EachCommandDeclaresItsOwnLocks : Declaration<&Commands::kLocks>... {
-  static constexpr std::array kByKind = {declared_locking<Commands>()...};
-};
-
-constexpr auto kLockingByKind = Payload::with_types(
-    []<typename... T>() { return EachCommandDeclaresItsOwnLocks<T...>::kByKind; });
-
 class LockClaims {
  public:
   template <typename T>
   void operator()(const T& command) {
-    if constexpr (T::kLocks == Locking::kOperations) {
+    if constexpr (T::kTraits.locking == Locking::kOperations) {
       for (const Operation& op : command.operations) {
         const bool exclusive = op.kind != Operation::Kind::kCheck;
         op.range ? add(op.incarnation, *op.range, exclusive)
@@ -301,9 +278,9 @@ class LockClaims {
       if constexpr (std::is_same_v<T, Prepare>) {
         if (command.request) by_name_[lock_name(command.request)] = true;
       }
-    } else if constexpr (T::kLocks == Locking::kKey) {
+    } else if constexpr (T::kTraits.locking == Locking::kKey) {
       add(command.incarnation, command.key, true);
-    } else if constexpr (T::kLocks == Locking::kBucket) {
+    } else if constexpr (T::kTraits.locking == Locking::kBucket) {
       ranges_.push_back({lock_name(command.incarnation, {}), true, true});
     }
   }
@@ -331,10 +308,6 @@ class LockClaims {
 };
 
 }  // namespace
-
-Locking locking_of(const Payload& payload) {
-  return kLockingByKind[payload.index()];
-}
 
 std::vector<Claim> claims_of(const Payload& payload) {
   LockClaims claims;

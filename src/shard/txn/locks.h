@@ -115,7 +115,6 @@ class Locks {
   std::vector<txn::TransactionId> staged_forgets_;
 };
 
-Locking locking_of(const Payload& payload);
 std::vector<Claim> claims_of(const Payload& payload);  // none for most kinds
 struct CommandClaims {
   std::vector<Claim> claims;

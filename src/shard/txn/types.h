@@ -137,9 +137,9 @@ Result<NamedAnswer> decode_named_answer(std::string_view bytes);
 // evaluated before the first write; so a second write of a key is refused, with kInvalidArgument.
 // Otherwise they run in order, each under its own condition.
 struct Batch {
-  static constexpr bool kGrows = true;  // unless it only deletes: see takes_space()
-  static constexpr Locking kLocks = Locking::kOperations;
-  static constexpr uint32_t kLevel = kTransactions;
+  // It grows unless it only deletes: see takes_space().
+  static constexpr CommandTraits kTraits{"Batch",          kTransactions,      Locking::kOperations,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   std::vector<Operation> operations;
   bool together = false;
   RequestDigest request;
@@ -153,9 +153,8 @@ struct Batch {
 // This shard's part of a transaction. kConflict: a key is locked. kCondition: see the results. As
 // in an atomic Batch, a key is written once. Only Decide or Finish ends a prepared transaction.
 struct Prepare {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kOperations;
-  static constexpr uint32_t kLevel = kTransactions;
+  static constexpr CommandTraits kTraits{"Prepare",        kTransactions,      Locking::kOperations,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNamed};
   txn::TransactionId id;
   // For the anchor: the other participants. For those: the anchor if `staged`, else none.
   std::vector<uint32_t> others;
@@ -190,9 +189,8 @@ inline WallTime later_date(WallTime a, WallTime b) {
 // A staged transaction may be committed already, so a question does not abort it. The reply is then
 // kStaged with the index of the Prepare, and any participant may be asked.
 struct Decide {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kSelfManaged;
-  static constexpr uint32_t kLevel = kTransactions;
+  static constexpr CommandTraits kTraits{"Decide",        kTransactions,      Locking::kSelfManaged,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   txn::TransactionId id;
   bool commit = false;
   RequestDigest request;
@@ -223,9 +221,8 @@ struct Decide {
 // Tells a participant the outcome. Has no effect if the transaction is not prepared there. A shard
 // remembers that a staged transaction has committed, as the anchor may not know it yet.
 struct Finish {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kSelfManaged;
-  static constexpr uint32_t kLevel = kTransactions;
+  static constexpr CommandTraits kTraits{"Finish",        kTransactions,      Locking::kSelfManaged,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   txn::TransactionId id;
   bool commit = false;
   std::vector<PreparedAt> prepared = {};  // commit: by all participants
@@ -238,9 +235,8 @@ struct Finish {
 
 // To the shards that remember a commit: all participants have finished.
 struct Forget {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kTransactions;
+  static constexpr CommandTraits kTraits{"Forget",        kTransactions,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::vector<txn::TransactionId> ids;
   void fields(auto& a) { a(ids); }
 };
@@ -248,9 +244,8 @@ struct Forget {
 // Only uses up its session number: a later Prepare with that number gets this command's reply,
 // kAborted.
 struct Fence {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kTransactions;
+  static constexpr CommandTraits kTraits{"Fence",         kTransactions,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
 };
 
 // A lock that a command needs: exclusive to write the key, or shared to keep it unchanged.

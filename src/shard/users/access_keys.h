@@ -67,8 +67,8 @@ struct AccessKey {
 // Commands. `owner`, unless it is 0, is the id that the key's user must have: the name that the
 // sender has checked may belong to another user by now. kNotFound otherwise.
 struct CreateKey {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"CreateKey",      kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string user;  // kNotFound; kTooLarge: max_keys_of_user(); kAlreadyExists: the access key
   std::string access_key;
   std::string secret;
@@ -76,22 +76,21 @@ struct CreateKey {
   uint64_t owner = 0;
 };
 struct DeleteKey {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"DeleteKey",     kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string access_key;
   uint64_t owner = 0;
 };
 struct SetKeyState {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"SetKeyState",   kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string access_key;
   UserState state = UserState::kActive;
 };
 // Sets secret, state and details at once. kFailedPrecondition: the key is no longer `before`.
 struct UpdateKey {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kKeyDetails;
+  static constexpr CommandTraits kTraits{"UpdateKey",     kKeyDetails,        Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   AccessKey before;
   std::string secret;
   UserState state = UserState::kActive;
@@ -107,9 +106,8 @@ struct KeyUse {
 };
 // Command. Skips keys that do not exist.
 struct RecordKeyUses {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kKeyDetails;
+  static constexpr CommandTraits kTraits{"RecordKeyUses",  kKeyDetails,        Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::vector<KeyUse> uses;
 };
 // Query.

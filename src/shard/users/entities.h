@@ -66,9 +66,8 @@ using CheckedEntity = std::optional<uint64_t>;
 
 // Commands.
 struct PutEntity {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kImports;
+  static constexpr CommandTraits kTraits{"PutEntity",      kImports,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   // kFailedPrecondition: the stored one has another version.
   EntityRecord entity;
   // Also creates what it describes, with that command's refusals. Otherwise that must exist.
@@ -77,9 +76,8 @@ struct PutEntity {
   bool ignore_case = false;
 };
 struct DeleteProvider {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kImports;
+  static constexpr CommandTraits kTraits{"DeleteProvider", kImports,           Locking::kNone,
+                                         SpaceUse::kNone,  Syncing::kByPolicy, LargeBodies::kNone};
   std::string provider;  // kNotFound
 };
 

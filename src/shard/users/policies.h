@@ -40,49 +40,43 @@ struct GroupRecord {
 
 // Commands. kNotFound: one of the names. kTooLarge: one of the limits above.
 struct PutPolicy {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"PutPolicy",      kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string policy;
   std::string text;  // replaces an existing policy of that name
   std::string given = {};
   bool ignore_case = false;
 };
 struct DeletePolicy {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"DeletePolicy",  kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string policy;  // kFailedPrecondition: it is attached
   CheckedEntity checked = {};
 };
 struct CreateGroup {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"CreateGroup",    kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string group;  // kAlreadyExists
   bool ignore_case = false;
 };
 struct DeleteGroup {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"DeleteGroup",   kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string group;  // kFailedPrecondition: it has members
   CheckedEntity checked = {};
 };
 // Idempotent, as is JoinGroup.
 struct AttachPolicy {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"AttachPolicy",  kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string policy;
   std::string holder;  // a user, or a group
   bool to_group = false;
   bool attached = true;  // false: detaches it
 };
 struct JoinGroup {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUserPolicies;
+  static constexpr CommandTraits kTraits{"JoinGroup",     kUserPolicies,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string group;
   std::string user;
   bool member = true;  // false: leaves it

@@ -44,23 +44,20 @@ struct TenantRecord {
 
 // Commands.
 struct CreateTenant {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kTenants;
+  static constexpr CommandTraits kTraits{"CreateTenant",   kTenants,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string tenant;  // kAlreadyExists; kTooLarge: kMaxTenants
   bool ignore_case = false;
 };
 // With its groups, policies and entities.
 struct DeleteTenant {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kTenants;
+  static constexpr CommandTraits kTraits{"DeleteTenant",  kTenants,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string tenant;  // kNotFound; kFailedPrecondition: it has users
 };
 struct SetQuota {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kTenants;
+  static constexpr CommandTraits kTraits{"SetQuota",      kTenants,           Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string holder;  // a user, or a tenant. kNotFound
   bool of_tenant = false;
   Quota quota = {};

@@ -44,37 +44,35 @@ struct UserRecord {
 // with kTooLarge if the tenant has no room (table_space.h). With `ignore_case`, a new name must
 // differ from the others of its kind in more than letter case.
 struct CreateUser {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"CreateUser",     kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string user;  // kAlreadyExists; kInvalidArgument: its tenant does not exist
   std::string identity = {};
   bool ignore_case = false;
 };
 struct DeleteUser {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"DeleteUser",    kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string user;  // with its keys. kNotFound; kFailedPrecondition: it owns a bucket
   CheckedEntity checked = {};
 };
 struct SetUserState {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
+  static constexpr CommandTraits kTraits{"SetUserState",  kFirstRelease,      Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   std::string user;  // or a group. kNotFound
   UserState state = UserState::kActive;
   bool of_group = false;
 };
 struct RecordSignIn {
-  static constexpr bool kGrows = false;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kKeyDetails;
+  static constexpr CommandTraits kTraits{"RecordSignIn",  kKeyDetails,        Locking::kNone,
+                                         SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};
   uint64_t user = 0;  // kNotFound
   Claims claims = {};
 };
 // Within the tenant. A user keeps its id and keys, and a group its members.
 struct Rename {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kUsersJournal;
+  static constexpr CommandTraits kTraits{"Rename",         kUsersJournal,      Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   std::string from;  // kNotFound
   std::string to;    // kAlreadyExists
   bool of_group = false;
@@ -112,9 +110,8 @@ struct GetUsersReply {
 // Command: the table of a backup. Users keep their ids, which access control lists and policies
 // name. kFailedPrecondition: there are other users.
 struct RestoreUsers {
-  static constexpr bool kGrows = true;
-  static constexpr Locking kLocks = Locking::kNone;
-  static constexpr uint32_t kLevel = kCapture;
+  static constexpr CommandTraits kTraits{"RestoreUsers",   kCapture,           Locking::kNone,
+                                         SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
   GetUsersReply table;
 };
 

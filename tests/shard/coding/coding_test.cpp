@@ -1,8 +1,8 @@
 // Erasure coding entry by entry: when bodies switch, and when fragments become garbage.
 #include <gtest/gtest.h>
 
-#include "shard/check_rows.h"
 #include "shard/coding/rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/rows.h"
 #include "tests/shard/replica.h"
 
@@ -25,9 +25,9 @@ struct CodingTest : testing::Test {
     EXPECT_EQ(r.run(large).code, Code::kOk);
     return large.large.number;
   }
-  Reply begin(uint64_t set = 0) { return r.run(BeginCoding{{}, set, {2, 1}, {1, 2, 3}}); }
+  Reply begin(uint64_t set = 0) { return r.run(BeginCoding{set, {2, 1}, {1, 2, 3}}); }
   Code finish(uint64_t attempt, uint64_t body) {
-    return r.run(FinishCoding{{}, attempt, {{body, {7, 8, 9}}}}).code;
+    return r.run(FinishCoding{attempt, {{body, {7, 8, 9}}}}).code;
   }
   Stripes stripes() { return read_stripes(r.kv, r.shard.keys()).value(); }
   Verdict verdict(uint64_t body, uint64_t attempt, uint64_t assignment, uint64_t node = 0) {
@@ -54,7 +54,7 @@ TEST_F(CodingTest, FragmentsLastFromTheirAttemptUntilTheyAreForgotten) {
   r.run(del("k"));
   EXPECT_EQ(verdict(body, attempt, attempt), Verdict::kNeeded);
   EXPECT_TRUE(layout_of(r.kv, r.shard.keys(), body).value().has_value());
-  r.run(ForgetFragments{{}, {{body, attempt}}});
+  r.run(ForgetFragments{{{body, attempt}}});
   EXPECT_EQ(verdict(body, attempt, attempt), Verdict::kGarbage);
   EXPECT_TRUE(stripes().sets.empty());
 }
@@ -65,7 +65,7 @@ TEST_F(CodingTest, ADroppedAttemptSwitchesNothing) {
   const uint64_t second = begin(first).version;
   EXPECT_EQ(verdict(body, first, first), Verdict::kGarbage);
   EXPECT_EQ(finish(first, body), Code::kAborted);
-  r.run(MoveSlot{{}, first, 1, 4});
+  r.run(MoveSlot{first, 1, 4});
   EXPECT_EQ(finish(second, body), Code::kAborted);
   EXPECT_TRUE(needs_copy(body));
 }
@@ -83,13 +83,13 @@ TEST_F(CodingTest, ASlotThatReturnsToItsNodeHasANewAssignment) {
   const uint64_t body = put_body("k");
   const uint64_t set = begin().version;
   ASSERT_EQ(finish(set, body), Code::kOk);
-  const uint64_t away = r.run(MoveSlot{{}, set, 1, 4}).version;
+  const uint64_t away = r.run(MoveSlot{set, 1, 4}).version;
   EXPECT_EQ(begin(set).code, Code::kAborted);
   EXPECT_EQ(verdict(body, set, set), Verdict::kNeeded);
   EXPECT_EQ(verdict(body, set, away), Verdict::kNeeded);
-  EXPECT_EQ(r.run(SwitchSlot{{}, set, 1, set}).code, Code::kAborted);
-  ASSERT_EQ(r.run(SwitchSlot{{}, set, 1, away}).code, Code::kOk);
-  const uint64_t back = r.run(MoveSlot{{}, set, 1, 2}).version;
+  EXPECT_EQ(r.run(SwitchSlot{set, 1, set}).code, Code::kAborted);
+  ASSERT_EQ(r.run(SwitchSlot{set, 1, away}).code, Code::kOk);
+  const uint64_t back = r.run(MoveSlot{set, 1, 2}).version;
   EXPECT_EQ(verdict(body, set, set, 2), Verdict::kStray);
   EXPECT_EQ(verdict(body, set, back, 2), Verdict::kNeeded);
 }
@@ -101,7 +101,7 @@ TEST_F(CodingTest, AFragmentOnAnotherNodeIsAStrayWhileItsBodyExists) {
   EXPECT_EQ(verdict(body, set, set, 2), Verdict::kNeeded);
   EXPECT_EQ(verdict(body, set, set, 1), Verdict::kStray);
   r.run(del("k"));
-  r.run(ForgetFragments{{}, {{body, set}}});
+  r.run(ForgetFragments{{{body, set}}});
   EXPECT_EQ(verdict(body, set, set, 1), Verdict::kGarbage);
 }
 
@@ -113,7 +113,7 @@ TEST_F(CodingTest, CodingAgainRetiresTheFormerFragments) {
   ASSERT_EQ(finish(second, body), Code::kOk);
   EXPECT_EQ(layout_of(r.kv, r.shard.keys(), body).value().value().set.id, second);
   EXPECT_EQ(verdict(body, first, first), Verdict::kNeeded);
-  r.run(ForgetFragments{{}, {{body, first}, {body, second}}});
+  r.run(ForgetFragments{{{body, first}, {body, second}}});
   EXPECT_EQ(verdict(body, first, first), Verdict::kGarbage);
   EXPECT_EQ(verdict(body, second, second), Verdict::kNeeded);
 }

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/format/archive.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/upkeep.h"
 #include "tests/shard/replica.h"
 

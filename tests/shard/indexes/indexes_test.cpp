@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "shard/check_rows.h"
 #include "shard/indexes/rows.h"
+#include "shard/invariants/check_rows.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/rng.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/body_owners.h"
 #include "tests/shard/replica.h"
 

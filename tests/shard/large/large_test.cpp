@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "bodies/keys/piece_key.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/body_owners.h"
 #include "shard/large/rows.h"
 #include "tests/shard/replica.h"

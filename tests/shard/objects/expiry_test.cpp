@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/rng.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {

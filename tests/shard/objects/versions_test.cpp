@@ -6,7 +6,7 @@
 #include <map>
 
 #include "base/rng.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/invariants/row_owners.h"
 #include "tests/shard/replica.h"
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/format/archive.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/objects/versions.h"
 #include "shard/replication/rules.h"
 #include "shard/txn/codec.h"

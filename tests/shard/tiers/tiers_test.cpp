@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/format/archive.h"
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "shard/large/codec.h"
 #include "tests/shard/replica.h"
 
@@ -42,16 +42,16 @@ struct TiersTest : ::testing::Test {
     const ObjectRecord object = r.get(key).object.value();
     return {"b", kIncarnation, 1, key, object.id, object.version, tier, until};
   }
-  Code begin(const TierObject& object) { return run(BeginMove{{}, body, object}).code; }
-  Code finish(const TierObject& object) { return run(FinishMove{{}, body, object}).code; }
+  Code begin(const TierObject& object) { return run(BeginMove{body, object}).code; }
+  Code finish(const TierObject& object) { return run(FinishMove{body, object}).code; }
   void move_to(const TierObject& object) {
     ASSERT_EQ(run(labelled(object.tier)).code, Code::kOk);
     ASSERT_EQ(begin(object), Code::kOk);
     ASSERT_EQ(finish(object), Code::kOk);
   }
   uint64_t fetch() {
-    const uint64_t copy = run(BeginLocalCopy{{}, 2, 3}).version;
-    EXPECT_EQ(run(KeepLocalCopy{{}, body, bytes_as(copy)}).code, Code::kOk);
+    const uint64_t copy = run(BeginLocalCopy{2, 3}).version;
+    EXPECT_EQ(run(KeepLocalCopy{body, bytes_as(copy)}).code, Code::kOk);
     return copy;
   }
 
@@ -156,7 +156,7 @@ TEST_F(TiersTest, AnOverwriteDuringAMoveRetiresTheAttemptAgainWhenItEnds) {
   EXPECT_EQ(retired(), Objects{"first unfinished"});
 
   // The tier may delete it before the upload has made it.
-  run(ForgetRetired{{}, work().retired});
+  run(ForgetRetired{work().retired});
   EXPECT_EQ(retired(), Objects{});
   EXPECT_EQ(finish(first), Code::kAborted);
   EXPECT_EQ(retired(), Objects{"first"});
@@ -171,7 +171,7 @@ TEST_F(TiersTest, ADeleteRetiresTheObjectWhichIsOfferedAfterTheDelay) {
   EXPECT_EQ(usage(), (TierUsage{.name = "COLD", .retired = 1}));
   now += 2s;
   EXPECT_EQ(work("COLD", 3s).retired.size(), 0U);
-  const ForgetRetired forget{{}, work("COLD", 1s).retired};
+  const ForgetRetired forget{work("COLD", 1s).retired};
   EXPECT_EQ(forget.objects.at(0).object, first);
   for (int repeat = 0; repeat < 2; ++repeat) {
     EXPECT_EQ(run(forget).code, Code::kOk);
@@ -224,14 +224,14 @@ TEST_F(TiersTest, ARestoredCopyStaysUntilItsDate) {
 TEST_F(TiersTest, ALocalCopyMustBeADraftWithTheSameBytesAndTheOnlyOne) {
   move_to(first);
   run(labelled("", now + 1h));
-  const uint64_t other = run(BeginLocalCopy{{}, 2, 3}).version;
+  const uint64_t other = run(BeginLocalCopy{2, 3}).version;
   LargeBody damaged = bytes_as(other);
   ++damaged.crcs.back();
-  EXPECT_EQ(run(KeepLocalCopy{{}, body, damaged}).code, Code::kAborted);
-  EXPECT_EQ(run(KeepLocalCopy{{}, body, bytes_as(write("taken"))}).code, Code::kAborted);
+  EXPECT_EQ(run(KeepLocalCopy{body, damaged}).code, Code::kAborted);
+  EXPECT_EQ(run(KeepLocalCopy{body, bytes_as(write("taken"))}).code, Code::kAborted);
   EXPECT_FALSE(is_local());
   fetch();
-  EXPECT_EQ(run(KeepLocalCopy{{}, body, bytes_as(other)}).code, Code::kAborted);
+  EXPECT_EQ(run(KeepLocalCopy{body, bytes_as(other)}).code, Code::kAborted);
 }
 
 TEST_F(TiersTest, ADeleteReleasesARestoredCopyToo) {
@@ -257,7 +257,7 @@ TEST_F(TiersTest, TheFormerTierKeepsTheBodyUntilTheNextHasIt) {
 TEST_F(TiersTest, AFailingBodyWaitsAndCountsOnceUntilItIsMoved) {
   run(labelled("COLD"));
   for (int repeat = 0; repeat < 2; ++repeat)
-    run(NoteTierError{{}, "COLD", "damaged", body, 2s, true});
+    run(NoteTierError{"COLD", "damaged", body, 2s, true});
   EXPECT_EQ(usage().failing, 1U);
   EXPECT_EQ(usage().error, "damaged");
   EXPECT_EQ(due_step(), MoveStep::kNone);
@@ -270,14 +270,14 @@ TEST_F(TiersTest, AFailingBodyWaitsAndCountsOnceUntilItIsMoved) {
 
 TEST_F(TiersTest, ABodyThatIsNotDamagedWaitsWithoutCountingAsFailing) {
   run(labelled("COLD"));
-  run(NoteTierError{{}, "COLD", "slow", body, 2s, false});
+  run(NoteTierError{"COLD", "slow", body, 2s, false});
   EXPECT_EQ(due_step(), MoveStep::kNone);
   EXPECT_EQ(usage().failing, 0U);
 }
 
 TEST_F(TiersTest, ADamagedObjectIsReplacedOnlyFromALocalCopy) {
   move_to(first);
-  const NoteTierError damage{{}, "COLD", "damaged", body, 1s, true};
+  const NoteTierError damage{"COLD", "damaged", body, 1s, true};
   run(labelled("", now + 2s));
   run(damage);
   EXPECT_EQ(begin(second), Code::kAborted);
@@ -293,7 +293,7 @@ TEST_F(TiersTest, ADamagedObjectIsReplacedOnlyFromALocalCopy) {
 
 TEST_F(TiersTest, AnErrorOfTheTierDelaysNoBody) {
   run(labelled("COLD"));
-  run(NoteTierError{{}, "COLD", "down", 0, 1h});
+  run(NoteTierError{"COLD", "down", 0, 1h});
   EXPECT_EQ(usage(),
             (TierUsage{.name = "COLD", .waiting = 1, .waiting_bytes = 25, .error = "down"}));
   EXPECT_EQ(due_step(), MoveStep::kUpload);

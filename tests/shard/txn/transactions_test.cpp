@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {

@@ -1,4 +1,4 @@
-#include "shard/check_rows.h"
+#include "shard/invariants/check_rows.h"
 
 #include <functional>
 #include <map>
