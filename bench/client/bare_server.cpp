@@ -19,7 +19,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/text/text.h"
 #include "host/fd.h"
 

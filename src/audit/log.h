@@ -14,7 +14,7 @@
 
 #include "audit/entry.h"
 #include "audit/file.h"
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"
 #include "runtime/sync.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "base/internal/body_memory.h"
 
 namespace drumlin {

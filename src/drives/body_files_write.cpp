@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/concurrency/no_yield.h"
 #include "drives/body_files.h"
 #include "drives/body_files_internal.h"
 
@@ -134,6 +135,7 @@ Status BodyFiles::write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes,
 }
 
 Status BodyFiles::admit(const FileId& id) {
+  const NoYield no_yield;
   const size_t max = runtime_.buggify("drives.few_partial_files",
                                       drives_.options().max_partial_files, size_t{1}, size_t{3});
   if (entries_.size() < max || entries_.contains(id)) return {};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/concurrency/no_yield.h"
 #include "base/hash/digest.h"
 
 namespace drumlin::drives {
@@ -159,7 +160,10 @@ DiskSpace DriveSet::file_space() const {
 
 void DriveSet::changed() {
   ++changes_;
-  if (on_change_) on_change_();
+  if (on_change_) {
+    const NoYield no_yield;
+    on_change_();
+  }
 }
 
 Status DriveSet::judge(const DrivePtr& drive, const Status& result) {

@@ -6,7 +6,7 @@
 #include <map>
 #include <memory>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "drives/file_reader.h"
 
 namespace drumlin::drives {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 
 namespace drumlin::http {
 

@@ -19,7 +19,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "http/message.h"
 #include "runtime/runtime.h"
 

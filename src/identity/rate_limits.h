@@ -10,7 +10,7 @@
 #include <map>
 
 #include "auth/principal.h"
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "http/exchange.h"
 #include "observe/metrics.h"
 #include "runtime/runtime.h"

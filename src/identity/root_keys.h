@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "auth/credentials.h"
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 
 namespace drumlin::identity {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/time.h"
 
 namespace drumlin::identity {

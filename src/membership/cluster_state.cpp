@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/concurrency/no_yield.h"
 #include "placement/disks.h"
 #include "placement/leaders.h"
 #include "placement/restart_rules.h"
@@ -24,6 +25,7 @@ raft::Membership members_with_disks(const placement::Registry& registry,
 }  // namespace
 
 void ClusterState::update() {
+  const NoYield no_yield;
   const placement::Registry& registry = parts_.registry.get();
   const placement::ShardTable& table = parts_.registry.table();
   // Each move would change the preferred leaders of many shards.

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/concurrency/no_yield.h"
 #include "membership/disks/disk_admission.h"
 #include "placement/disks.h"
 
@@ -74,6 +75,7 @@ bool PeerDisks::was_removed(NodeId node) const {
 }
 
 void PeerDisks::forget_removed() {
+  const NoYield no_yield;
   std::erase_if(seen_, [this](const auto& each) {
     const auto& [node, seen] = each;
     if (!follows_registry()) return was_removed(node);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/concurrency/no_yield.h"
 #include "membership/join.h"
 #include "node/access.h"
 #include "node/parts.h"
@@ -298,6 +299,7 @@ void Node::Parts::registry_changed() {
 }
 
 void Node::Parts::update_members() {
+  const NoYield no_yield;
   if (!registry->get().nodes.contains(config.id)) return;
   placement::Registry addressed;
   addressed.nodes = registry->get().nodes;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "node/config/config.h"
 #include "observe/observer.h"
 #include "runtime/runtime.h"

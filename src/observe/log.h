@@ -16,7 +16,7 @@
 #include <string_view>
 #include <variant>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/strong_id.h"
 #include "runtime/clock.h"
 

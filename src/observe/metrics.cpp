@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 
 namespace drumlin::observe {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 
 namespace drumlin::observe {
 

@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 
 #include "auth/basic.h"
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/hash/digest.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"

@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "observe/observer.h"
 #include "oidc/identity.h"
 #include "proxy/proxy.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/concurrency/no_yield.h"
 #include "shard/coding/rows.h"
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
@@ -105,6 +106,7 @@ Status Applier::load(const kv::View& view) {
 }
 
 Status Applier::try_apply(const raft::Entry& entry, std::string& reply) {
+  const NoYield no_yield;
   DRUMLIN_CHECK(!locked());
   if (services_.runtime.buggify("kv.write_would_block")) return {Code::kWouldBlock, "buggify"};
   // The store would refuse to write so much on the reactor, but only after the batch was made.
@@ -140,6 +142,7 @@ bool Applier::fits_run(const raft::Entry& entry) {
 }
 
 std::optional<Applier::Run> Applier::begin_run(std::vector<Run::Step> steps) {
+  const NoYield no_yield;
   std::optional<ShardJobs::Permit> permit = jobs_.try_to_change();
   if (!permit) return std::nullopt;
   for (Run::Step& step : steps)
@@ -164,6 +167,7 @@ void Applier::apply_run(Run& run) {
 }
 
 Status Applier::end_run(Run& run) {
+  const NoYield no_yield;
   const ShardJobs::Permit ending = std::move(run.permit);
   before_run_.reset();
   return run.failure.is(Code::kWouldBlock) ? run.failure : or_broken(run.failure);

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/strong_id.h"
 #include "observe/observer.h"
 #include "rpc/peer_clock.h"

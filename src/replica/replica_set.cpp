@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/concurrency/no_yield.h"
 #include "replica/coding/coder.h"
 #include "replica/cut/cut_requests.h"
 #include "replica/disk/open_groups.h"
@@ -147,6 +148,7 @@ void ReplicaSet::set_disk(DiskId disk) {
 }
 
 void ReplicaSet::set_peers(const Outbox::Peers& peers) {
+  const NoYield no_yield;
   outbox_.set_peers(peers);
   clocks_.set_peers(clocks_of(peers));
   for (auto& [id, group] : groups_)
@@ -154,6 +156,7 @@ void ReplicaSet::set_peers(const Outbox::Peers& peers) {
 }
 
 void ReplicaSet::stop() {
+  const NoYield no_yield;
   stopping_.cancel();
   for (auto& [id, group] : groups_)
     group->stop();
@@ -171,6 +174,7 @@ void ReplicaSet::tick() {
   Instant next = after(services_.runtime.clock(), services_.options.tick);
   while (services_.runtime.sleep_until(next, &stopping_).ok()) {
     if (stopping_.cancelled()) return;
+    const NoYield no_yield;
     health_.tick();
     clocks_.look();
     compaction_.look();

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <map>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "runtime/reactors.h"
 
 namespace drumlin::router {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "observe/observer.h"
 #include "replica/local_replicas.h"
 #include "router/hedge_delay.h"

@@ -5,6 +5,7 @@
 
 #include "base/backoff.h"
 #include "base/codec.h"
+#include "base/concurrency/no_yield.h"
 #include "rpc/session_frames.h"
 
 namespace drumlin::rpc {
@@ -125,6 +126,7 @@ bool Peer::is_full(const LaneState& state) const {
 }
 
 bool Peer::send(Lane lane, uint8_t kind, Rope payload) {
+  const NoYield no_yield;
   LaneState& state = *lanes_[static_cast<size_t>(lane)];
   if (state.frames == nullptr || is_full(state)) return false;
   Frame frame{FrameType::kMessage, kind, Code::kOk, 0, std::move(payload)};

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "runtime/runtime.h"
 
 namespace drumlin {

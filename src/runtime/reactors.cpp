@@ -1,12 +1,14 @@
 #include "runtime/reactors.h"
 
 #include "base/check.h"
+#include "base/concurrency/no_yield.h"
 #include "runtime/spans.h"
 
 namespace drumlin {
 
 void run_on(Runtime& here, Runtime& there, std::string_view name,
             const std::function<void()>& body) {
+  NoYield::check_outside();
   if (&here == &there) return body();
   // The closures capture one pointer, so that std::function allocates nothing.
   const struct RemoteCall {

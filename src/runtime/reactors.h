@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "runtime/runtime.h"
 
 namespace drumlin {

@@ -103,6 +103,7 @@ class Runtime {
   // For a function that yields and has many callers: the simulator may hold the fiber here, and
   // tells the callers apart by their `site` (runtime/call_site.h).
   void may_wait(CallSite site) {
+    NoYield::check_outside();
     if (chaos_ != nullptr) scheduler().after_wait(site);
   }
   // This rare branch was taken.

@@ -16,6 +16,7 @@
 #include <exception>
 
 #include "base/check.h"
+#include "base/concurrency/no_yield.h"
 #include "runtime/spans.h"
 #include "runtime/stack.h"
 
@@ -303,12 +304,14 @@ void Scheduler::kill(Domain& domain) {
 void Scheduler::await_kill() {
   Fiber* fiber = current_;
   DRUMLIN_CHECK(fiber != nullptr && fiber->domain_->dying_);
+  NoYield::abandon_scopes();
   fiber->state_ = Fiber::State::kSuspended;
   fiber->leave();
   throw FiberKilled();
 }
 
 void Scheduler::suspend(CallSite site) {
+  NoYield::check_outside();
   Fiber* fiber = current_;
   DRUMLIN_CHECK(fiber != nullptr, "suspend outside a fiber");
   if (fiber->domain_->dying_) {
@@ -342,6 +345,7 @@ void Scheduler::wake(Fiber* fiber) {
 }
 
 void Scheduler::yield(CallSite site) {
+  NoYield::check_outside();
   Fiber* fiber = current_;
   DRUMLIN_CHECK(fiber != nullptr, "yield outside a fiber");
   if (fiber->domain_->dying_) throw FiberKilled();

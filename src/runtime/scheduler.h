@@ -1,7 +1,7 @@
 // Scheduler: stackful fibers (Boost.Context) on one reactor thread.
 //
 // A fiber runs until it suspends; nothing preempts it, so code between two suspension points is
-// atomic with respect to all other fibers. Ready fibers run first in, first out. Stacks have a guard
+// atomic with respect to all other fibers; base/concurrency/no_yield.h checks that for a scope. Ready fibers run first in, first out. Stacks have a guard
 // page and are pooled. The C++ exception state is kept per fiber, so a fiber may suspend inside a
 // catch block. Sanitizers are told about every switch.
 //
@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/concurrency/no_yield.h"
 #include "runtime/call_site.h"
 
 namespace drumlin {
@@ -87,6 +88,7 @@ class Scheduler {
   // run each stage one after the other, while the processor has its code and branches in its caches
   // (Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002).
   void join_cohort(CallSite site = CallSite::here()) {
+    NoYield::check_outside();
     if (!idle()) yield(site);
   }
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/status.h"
 #include "runtime/runtime.h"
 

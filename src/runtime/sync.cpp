@@ -1,6 +1,7 @@
 #include "runtime/sync.h"
 
 #include "base/check.h"
+#include "base/concurrency/no_yield.h"
 
 namespace drumlin {
 namespace sync_internal {
@@ -77,6 +78,7 @@ WaitQueue::~WaitQueue() {
 }
 
 Wake WaitQueue::wait(Instant deadline, Cancellation* cancellation, size_t tag, CallSite site) {
+  NoYield::check_outside();
   if (cancellation != nullptr && cancellation->cancelled()) return Wake::kCancelled;
   if (deadline != kNever && deadline <= clock_.now()) return Wake::kTimeout;
   Waiter waiter(scheduler_, tag);
@@ -120,6 +122,7 @@ void Mutex::lock(CallSite site) {
 }
 
 Status Mutex::lock(Instant deadline, CallSite site) {
+  NoYield::check_outside();
   // unlock() hands the mutex to us.
   if (locked_) return wake_status(queue_.wait(deadline, nullptr, 0, site));
   locked_ = true;
@@ -132,6 +135,7 @@ void Mutex::unlock() {
 }
 
 Status Semaphore::acquire(size_t n, Instant deadline, Cancellation* cancellation, CallSite site) {
+  NoYield::check_outside();
   if (n > total_) return {Code::kInvalidArgument, "more permits than there are"};
   if (try_acquire(n)) return {};
   const Wake wake = queue_.wait(deadline, cancellation, n, site);
@@ -164,6 +168,7 @@ void WaitGroup::done() {
 }
 
 Wake WaitGroup::wait(Instant deadline, CallSite site) {
+  NoYield::check_outside();
   while (count_ > 0) {
     const Wake wake = queue_.wait(deadline, nullptr, 0, site);
     if (wake != Wake::kNotified) return wake;

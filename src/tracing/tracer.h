@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "http/client.h"
 #include "http/exchange.h"
 #include "http/url.h"

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/concurrency/no_yield.h"
 #include "base/hash/digest.h"
 #include "runtime/read_again.h"
 #include "wal/explain.h"
@@ -312,7 +313,10 @@ void HardStateStore::State::write(const std::map<GroupId, Slot>& batch) {
     observer.trace("hardstate.durable", group.value(), slot.term.value());
   }
   for (const auto& [group, slot] : batch) {
-    if (on_durable) on_durable(group, slot);
+    if (on_durable) {
+      const NoYield no_yield;
+      on_durable(group, slot);
+    }
   }
 }
 
@@ -346,6 +350,7 @@ uint64_t HardStateStore::changes() const {
 }
 
 void HardStateStore::put(GroupId group, Slot slot) {
+  const NoYield no_yield;
   DRUMLIN_CHECK_LT(group.value(), state_->values.size());
   DRUMLIN_CHECK(!state_->closing, "put to a closed store");
   state_->pending[group] = slot;

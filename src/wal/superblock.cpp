@@ -13,6 +13,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/concurrency/no_yield.h"
 #include "base/hash/digest.h"
 #include "runtime/read_again.h"
 #include "wal/explain.h"
@@ -408,7 +409,10 @@ Status SuperblockStore::update(Superblock next) {
 Status SuperblockStore::change(const std::function<void(Superblock&)>& edit) {
   const Mutex::Guard guard(mutex_);
   Superblock next = current_;
-  edit(next);
+  {
+    const NoYield no_yield;
+    edit(next);
+  }
   return write(std::move(next));
 }
 

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
 #include "wal/format.h"
 #include "wal/recovery.h"
 #include "wal/state.h"
@@ -69,6 +70,7 @@ Result<std::unique_ptr<Wal>> Wal::open(Runtime& runtime, observe::Observer obser
 }
 
 Lsn Wal::append(std::vector<Record> records, Source source, bool must_sync) {
+  const NoYield no_yield;
   State& s = *state_;
   DRUMLIN_CHECK(!s.closing, "append to a closed log");
   if (records.empty()) return s.last;
@@ -293,7 +295,10 @@ void Wal::State::write(const std::vector<const Record*>& records) {
   last_sync = synced_at_once ? runtime.clock().now() - start : Duration();
   if (synced_at_once) sync_seconds.Observe(to_seconds(last_sync));
   observer.trace("wal.durable", durable.value(), tail_bytes);
-  if (on_durable) on_durable(durable);
+  if (on_durable) {
+    const NoYield no_yield;
+    on_durable(durable);
+  }
   progress.notify_all();
 }
 
@@ -415,6 +420,7 @@ std::map<GroupId, LogIndex> Wal::older_than(uint64_t keep_bytes) const {
 }
 
 void Wal::cut(GroupId group, LogIndex last) {
+  const NoYield no_yield;
   state_->index.cut(group, last);
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/concurrency/no_yield.h"
 #include "base/rng.h"
 #include "runtime/clock.h"
 #include "runtime/network.h"
@@ -67,6 +68,46 @@ TEST_F(RuntimeTest, FibersInterleaveInOrder) {
   run();
   EXPECT_EQ(lines, (Lines{"a0", "b0", "a1", "b1"}));
   EXPECT_EQ(domain.fibers(), 0u);
+}
+
+TEST_F(RuntimeTest, ACallThatMayYieldFailsInANoYieldScopeEvenIfItNeedNotWait) {
+  Mutex mutex(scheduler, clock);
+  Semaphore permits(scheduler, clock, 1);
+  WaitGroup nobody(scheduler, clock);
+  WaitQueue queue(scheduler, clock);
+  const std::vector<std::function<void()>> calls = {
+      [&] { scheduler.yield(); },
+      [&] { scheduler.suspend(); },
+      [&] { scheduler.join_cohort(); },
+      [&] { mutex.lock(); },
+      [&] { permits.acquire(1).ignore(); },
+      [&] { (void)nobody.wait(kNever); },
+      [&] { (void)queue.wait(clock.now()); },
+  };
+  for (const auto& call : calls) {
+    const auto run_guarded = [&] {
+      spawn([&] {
+        const NoYield no_yield("the_caller");
+        call();
+      });
+      run();
+    };
+    EXPECT_DEATH(run_guarded(), "NoYield scope of the_caller");
+  }
+}
+
+TEST_F(RuntimeTest, AFiberMayYieldAfterItsNoYieldScopesHaveEnded) {
+  spawn([this] {
+    {
+      const NoYield outer;
+      const NoYield inner;
+      spawn([this] { log("spawned"); });
+    }
+    scheduler.yield();
+    log("resumed");
+  });
+  run();
+  EXPECT_EQ(lines, (Lines{"spawned", "resumed"}));
 }
 
 TEST_F(RuntimeTest, ExceptionStateIsPerFiber) {

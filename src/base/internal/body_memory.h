@@ -5,7 +5,7 @@
 #include <optional>
 #include <span>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/hash/crc_marks.h"
 
 namespace drumlin {

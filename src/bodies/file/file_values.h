@@ -27,7 +27,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "base/probe.h"
 #include "bodies/api/values.h"
 #include "bodies/file/home.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "base/search.h"
 
 namespace drumlin::bodies {

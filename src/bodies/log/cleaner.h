@@ -23,7 +23,7 @@
 #include <string>
 #include <vector>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "base/probe.h"
 #include "bodies/api/values.h"
 #include "bodies/log/mover.h"

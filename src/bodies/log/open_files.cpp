@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 
 namespace drumlin::bodies {
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "bodies/log/format.h"
 #include "kv/api/kv.h"
 #include "runtime/disk.h"

@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "bodies/log/file_table.h"
 #include "bodies/log/format.h"
 #include "bodies/log/open_files.h"

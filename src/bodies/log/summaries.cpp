@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 
 namespace drumlin::bodies {
 namespace {

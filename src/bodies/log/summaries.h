@@ -23,7 +23,7 @@
 #include <span>
 #include <string>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "bodies/api/values.h"
 #include "bodies/log/segments.h"
 #include "bodies/log/summary_rows.h"

@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 
 namespace drumlin::bodies {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 
 namespace drumlin::kv {
 namespace {

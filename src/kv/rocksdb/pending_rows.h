@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "kv/api/kv.h"
 #include "kv/rocksdb/row_table.h"
 

@@ -17,7 +17,7 @@
 #include <exception>
 
 #include "base/check.h"
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "kv/rocksdb/manifest.h"
 #include "kv/rocksdb/pending_rows.h"
 #include "kv/rocksdb/row_cache.h"

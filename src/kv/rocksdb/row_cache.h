@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "base/status.h"
 #include "kv/api/kv.h"
 #include "kv/rocksdb/row_table.h"

@@ -17,7 +17,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
 #include "kv/api/kv.h"
 #include "kv/rocksdb/rocksdb.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "node/config/config.h"
 #include "observe/log.h"
 

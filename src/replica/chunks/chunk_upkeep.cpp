@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
 #include "base/text/text.h"
 #include "replica/chunks/census.h"
 
@@ -71,6 +72,7 @@ void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies, boo
 }
 
 void ChunkUpkeep::drives_changed() {
+  const NoYield no_yield;
   chunks_.drives_changed();
   for (const auto& [id, group] : groups_) {
     if (!group->life().vacant()) reconcile(static_cast<uint32_t>(id.value()));

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "replica/chunks/copy_store.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
 #include "shard/command.h"
 
 namespace drumlin::replica {
@@ -68,6 +69,7 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
 }
 
 void Gate::step(Group& group, raft::Message message) {
+  const NoYield no_yield;
   if (!group.life().occupy()) return;
   const size_t n = first_lacking(group, message);
   if (n < message.entries.size()) {

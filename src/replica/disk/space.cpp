@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
 #include "drives/body_files.h"
 #include "shard/command.h"
 
@@ -133,7 +134,10 @@ void Space::set_level(Level level) {
   }
   services_.observer.log.write(worse ? observe::Level::kWarn : observe::Level::kInfo, "disk", what,
                                {{"free_bytes", disk_.free_bytes}, {"reserve_bytes", reserve_}});
-  if (on_change_) on_change_(level);
+  if (on_change_) {
+    const NoYield no_yield;
+    on_change_(level);
+  }
 }
 
 Status Space::admit_body(size_t bytes, bool wanted, bool to_file) {

@@ -18,7 +18,7 @@
 #include <string>
 #include <utility>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "replica/services.h"
 #include "replica/transport/wire.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "base/concurrency/no_yield.h"
 #include "replica/transport/unlock.h"
 #include "shard/command.h"
 #include "shard/query.h"
@@ -41,6 +42,7 @@ Group* Inbox::find(GroupId group) const {
 }
 
 void Inbox::on_message(NodeId from, uint8_t kind, Buffer payload) {
+  const NoYield no_yield;
   if (!parts_.requests.admitted()) return;
   switch (kind) {
     case kDiskFull:

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
+
 namespace drumlin::replica {
 namespace {
 
@@ -39,6 +41,7 @@ void Driver::await_append(Group& group, Lsn lsn, uint64_t append, LogIndex last,
 }
 
 void Driver::wal_durable(Lsn lsn) {
+  const NoYield no_yield;
   while (!appends_.empty() && appends_.front().lsn <= lsn) {
     const Append done = appends_.front();
     appends_.pop_front();
@@ -55,6 +58,7 @@ bool Driver::deferred_are_due() const {
 }
 
 void Driver::begin_turns(std::vector<raft::Message>& messages) {
+  const NoYield no_yield;
   const auto begin = [&] {
     for (Group* group : std::exchange(woken_, {})) {
       is_woken_[group->id().value()] = false;
@@ -76,6 +80,7 @@ void Driver::begin_turns(std::vector<raft::Message>& messages) {
 }
 
 void Driver::finish_turn(std::vector<raft::Message>& messages) {
+  const NoYield no_yield;
   std::erase_if(turn_, [this](Group* group) {
     if (group->core().role() == raft::Role::kLeader) return false;
     if (group->has_work()) deferred_.emplace(group->id(), group);

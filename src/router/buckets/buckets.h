@@ -23,7 +23,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "router/buckets/policies.h"
 #include "router/settings.h"
 #include "router/shard_client.h"

@@ -7,7 +7,7 @@
 // an answer of shard 0 there is no table, and only root has access.
 #pragma once
 
-#include "base/guarded.h"
+#include "base/concurrency/guarded.h"
 #include "router/observer.h"
 #include "router/shard_client.h"
 #include "store/users.h"

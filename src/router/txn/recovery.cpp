@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/concurrency/no_yield.h"
+
 namespace drumlin::router {
 
 namespace {
@@ -37,6 +39,7 @@ store::OpenTransactions TransactionRecovery::open() const {
 }
 
 void TransactionRecovery::scan() {
+  const NoYield no_yield;
   std::map<Open, Seen> still;
   const Instant now = runtime_.clock().now();
   for (const auto& [shard, open] : local_.open_transactions()) {

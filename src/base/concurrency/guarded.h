@@ -3,7 +3,8 @@
 
 #include <utility>
 
-#include "base/flag_lock.h"
+#include "base/concurrency/flag_lock.h"
+#include "base/concurrency/no_yield.h"
 
 namespace drumlin {
 
@@ -16,11 +17,13 @@ class Guarded {
   // Returns use(value). Other threads wait meanwhile, so `use` must be short, and must not yield.
   template <typename Use>
   auto with(Use&& use) {
+    const NoYield no_yield;
     const FlagLock lock(taken_);
     return use(value_);
   }
   template <typename Use>
   auto with(Use&& use) const {
+    const NoYield no_yield;
     const FlagLock lock(taken_);
     return use(value_);
   }
