@@ -511,9 +511,12 @@ size_t Cluster::unknown_log_files(const Slot& slot) {
   const std::vector<wal::Wal::FileStatus> known = slot.node->parts().data->wal->files();
   size_t spares = 0;
   size_t unknown = 0;
+  bool has_note = false;
   for (const DirEntry& entry : *entries) {
     if (entry.name.starts_with("free-")) {
       ++spares;
+    } else if (entry.name.starts_with("newest-")) {
+      unknown += std::exchange(has_note, true) ? 1 : 0;
     } else if (std::none_of(known.begin(), known.end(),
                             [&](const auto& file) { return file.path.ends_with(entry.name); })) {
       ++unknown;

@@ -76,11 +76,8 @@ Result<replica::RecoveredLogs> DataDirectory::known_logs(const replica::Voters& 
 Status DataDirectory::note_torn_end(const wal::Hole& hole, const replica::Voters& voters) {
   return superblock->change([&](wal::Superblock& block) {
     for (const auto& [group, founders] : voters) {
-      const bool named =
-          std::any_of(hole.groups.begin(), hole.groups.end(),
-                      [&, id = group](const auto& affected) { return affected.group == id; });
       const bool alone = registry_.get().shards[group.value()].holders == raft::Nodes{config_.id};
-      if (alone || !(hole.any_group || named)) continue;
+      if (alone) continue;
       if (!replica::has_taken_part(*hard_states, group, founders, config_.id)) continue;
       block.add_loss(group, {block.boot_counter + 1, wal::Loss::Cause::kTornTail, Term(),
                              LogIndex(), hole.file + " at offset " + std::to_string(hole.offset)});
@@ -95,7 +92,6 @@ Status DataDirectory::note_lost_end(const replica::Voters& voters) {
                      {{"storage.sync", "was not always"}});
   wal::Hole everywhere;
   everywhere.file = "the end of the log";
-  everywhere.any_group = everywhere.torn = true;
   return note_torn_end(everywhere, voters);
 }
 

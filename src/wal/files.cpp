@@ -13,12 +13,14 @@ namespace {
 
 constexpr std::string_view kPrefix = "wal-";
 constexpr std::string_view kSparePrefix = "free-";
+constexpr std::string_view kNewestPrefix = "newest-";
 constexpr std::string_view kSuffix = ".log";
 constexpr size_t kDigits = 16;
 
-std::optional<Lsn> parse_name(std::string_view name, std::string_view prefix) {
-  if (name.size() != prefix.size() + kDigits + kSuffix.size() || !name.starts_with(prefix) ||
-      !name.ends_with(kSuffix)) {
+std::optional<Lsn> parse_name(std::string_view name, std::string_view prefix,
+                              std::string_view suffix = kSuffix) {
+  if (name.size() != prefix.size() + kDigits + suffix.size() || !name.starts_with(prefix) ||
+      !name.ends_with(suffix)) {
     return std::nullopt;
   }
   const auto value = parse_unsigned(name.substr(prefix.size(), kDigits), 16);
@@ -26,12 +28,12 @@ std::optional<Lsn> parse_name(std::string_view name, std::string_view prefix) {
   return Lsn(*value);
 }
 
-std::string name_of(std::string_view prefix, Lsn first) {
+std::string name_of(std::string_view prefix, Lsn first, std::string_view suffix = kSuffix) {
   std::array<unsigned char, 8> big_endian{};
   for (size_t i = 0; i < 8; ++i) {
     big_endian[i] = static_cast<unsigned char>(first.value() >> (8 * (7 - i)));
   }
-  return std::string(prefix) + hex(big_endian) + std::string(kSuffix);
+  return std::string(prefix) + hex(big_endian) + std::string(suffix);
 }
 
 }  // namespace
@@ -43,6 +45,8 @@ Result<std::vector<Lsn>> Files::list() {
     if (entry.is_directory) continue;
     if (const auto first = parse_name(entry.name, kPrefix)) found.push_back(*first);
     if (parse_name(entry.name, kSparePrefix)) spares_.push_back(directory_ + "/" + entry.name);
+    noted_newest_ =
+        std::max(noted_newest_, parse_name(entry.name, kNewestPrefix, "").value_or(Lsn()));
   }
   std::sort(found.begin(), found.end());
   return found;
@@ -109,6 +113,23 @@ Status Files::keep_spares(bool keep) {
     DRUMLIN_TRY(runtime_.disk().remove(spare).with_context(spare));
   }
   return {};
+}
+
+Status Files::note_newest() {
+  const Lsn first = last().header.first;
+  // The superblock says that the first file exists.
+  if (first == Lsn(1) || first == noted_newest_) return {};
+  Disk& disk = runtime_.disk();
+  const auto note_of = [this](Lsn lsn) {
+    return directory_ + "/" + name_of(kNewestPrefix, lsn, "");
+  };
+  const Status noted = noted_newest_ == Lsn()
+                           ? disk.open(note_of(first), OpenMode::kCreateNew).status()
+                           : disk.rename(note_of(noted_newest_), note_of(first));
+  if (noted.is(Code::kNoSpace)) return {};
+  DRUMLIN_TRY(noted.with_context(note_of(first)));
+  noted_newest_ = first;
+  return disk.sync_dir(directory_);
 }
 
 Status Files::create_directory() {

@@ -2,6 +2,9 @@
 //
 // Old files are kept as spares, `free-<first LSN, 16 hex digits>.log`, and new ones made of them: to write where
 // something was written before costs the file system no transaction, so a sync has less to do.
+//
+// A log without its newest file would look complete. So an empty file, `newest-<first LSN>`, names
+// that file.
 #pragma once
 
 #include <cstdint>
@@ -61,6 +64,11 @@ class Files {
   Result<Made> create(Lsn first);
   // The same of a file that is there, but holds no more than a part of its header.
   Result<Made> finish(Lsn first);
+  // Durably names the newest file, which must be durable itself. Without room the former name
+  // stays, which claims less. Yields.
+  Status note_newest();
+  // A file with this first LSN has existed; 0: none is named. REQUIRES: list() was called.
+  Lsn noted_newest() const { return noted_newest_; }
   // Makes the directory if need be, and durable. Yields.
   Status create_directory();
 
@@ -82,6 +90,7 @@ class Files {
   std::string directory_;
   std::deque<Entry> entries_;
   uint32_t oldest_ = 0;
+  Lsn noted_newest_;
   size_t most_spares_;
   bool keep_spares_ = true;
   std::vector<std::string> spares_;  // paths; their names are durable

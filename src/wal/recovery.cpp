@@ -80,6 +80,10 @@ class Recovery::Window {
 Result<Recovered> Recovery::run() {
   DRUMLIN_TRY(files_.create_directory());
   DRUMLIN_ASSIGN(const std::vector<Lsn> found, files_.list());
+  if (!found.empty() && found.back() < files_.noted_newest()) {
+    return corrupt(files_.path_of(files_.noted_newest()), 0,
+                   "the log went on in this file: a log file is missing");
+  }
   for (size_t i = 0; i < found.size(); ++i) {
     DRUMLIN_TRY(read_file(found[i], i + 1 == found.size() ? Lsn() : found[i + 1]));
   }
@@ -91,6 +95,7 @@ Result<Recovered> Recovery::run() {
   // appended. Files before the last one were synced before the last one was made.
   DRUMLIN_TRY(end_.tail->sync());
   DRUMLIN_TRY(runtime_.disk().sync_dir(files_.directory()));
+  DRUMLIN_TRY(files_.note_newest());
   return std::move(end_);
 }
 
@@ -129,7 +134,8 @@ Status Recovery::read_file(Lsn first, Lsn first_of_next) {
   Result<FileHeader> header = read_header(window, first);
   if (!header.ok()) {
     // The header is durable before any batch follows: without one the file was never finished.
-    if (header.is(Code::kCorrupt) && is_last && size <= kFileHeaderBytes) {
+    if (header.is(Code::kCorrupt) && is_last && size <= kFileHeaderBytes &&
+        first > files_.noted_newest()) {
       return finish_file(path, first);
     }
     // Where the log ends is not known without its newest file.
@@ -172,7 +178,6 @@ Status Recovery::missing_before(const std::string& path, Lsn first) const {
 void Recovery::begin_file() {
   end_.claimed = std::max(end_.claimed, end_.last);
   end_.uncovered = false;
-  mended_.clear();
 }
 
 // Without its header, and so its salt, nothing in a file can be told from a client's bytes.
@@ -275,7 +280,6 @@ Status Recovery::accept(const Attempt& batch, uint32_t position, uint64_t offset
   end_.last = header.next() - 1;
   end_.claimed = std::max(end_.claimed, header.durable);
   end_.uncovered = header.records != 0;
-  if (header.durable >= mended_last_) mended_.clear();
   end_.bytes += header.length;
   epoch_ = header.epoch;
 
@@ -376,9 +380,6 @@ Status Recovery::mend(Window& window, uint32_t position, const Bad& bad, const A
   end_.bytes += bad.end - bad.offset;
   // What said that it was durable may be about to be cut.
   end_.uncovered = true;
-  for (const Salvaged::Found& found : saved.found)
-    mended_.push_back({found.record.group, found.record.index, found.record.term});
-  mended_last_ = bad.next - 1;
   return {};
 }
 
@@ -441,21 +442,17 @@ Result<bool> Recovery::only_zeros(Window& window, uint64_t offset, uint64_t end)
 
 Status Recovery::cut(Window& window, uint32_t position, uint64_t offset, const Attempt& batch) {
   const std::string& path = files_[position].path;
-  // A damaged batch can be followed by others whose headers are damaged too. They are cut with it,
-  // and may hold acknowledged records of any group.
-  bool is_only_batch = batch.header_read;
-  if (batch.whole) {
-    DRUMLIN_ASSIGN(is_only_batch, unwritten(window, position, offset + batch.header.length));
-  }
   if (holes_) {
-    Hole hole{path, offset, batch.why, {}, !is_only_batch, true};
-    for (const BatchGroup& group : batch.header.groups)
-      hole.groups.push_back({group.group, group.last_index, group.last_term});
-    // Until a marker says anew that they were durable, a power cut would leave them for another torn end.
-    hole.groups.insert(hole.groups.end(), mended_.begin(), mended_.end());
+    // The damage may also have taken later batches, without a trace if it left zeros or a shorter
+    // file. So the header of this one does not say whose acknowledged records are lost.
+    const Hole hole{path, offset, batch.why, {}, /*any_group=*/true, /*torn=*/true};
     DRUMLIN_TRY(holes_(hole, [this](GroupId group, LogIndex first, LogIndex last) {
       return reread(group, first, last);
     }));
+  }
+  bool is_only_batch = batch.header_read;
+  if (batch.whole) {
+    DRUMLIN_ASSIGN(is_only_batch, unwritten(window, position, offset + batch.header.length));
   }
   end_.tail_size = offset;
   end_.reach = is_only_batch ? batch.header.next() - 1 : Lsn(UINT64_MAX);

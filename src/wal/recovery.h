@@ -109,9 +109,6 @@ class Recovery {
   const Wal::HoleVisitor& holes_;
   Recovered end_;
   uint64_t epoch_ = 0;  // of the last batch
-  // Whose records lie in damaged batches of which nothing that stays says that they were durable.
-  std::vector<Hole::AffectedGroup> mended_;
-  Lsn mended_last_;
 };
 
 }  // namespace drumlin::wal

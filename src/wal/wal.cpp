@@ -406,6 +406,7 @@ bool Wal::State::rotate(Lsn first) {
   Result<Files::Made> made = until_it_fits([&] { return files.create(first); });
   if (full) return false;
   if (!made.ok()) must(made.status(), "cannot make the file after");
+  must(files.note_newest(), "cannot note the file after");
   tail = std::move(made->file);
   tail_bytes = kFileHeaderBytes;
   tail_size = made->size;

@@ -62,6 +62,7 @@ struct Hole {
   std::vector<AffectedGroup> groups;  // whose
   bool any_group = false;             // that is not known: any group's
   // The log ends here with a write that nothing calls durable, and is about to be cut. Mostly it never was.
+  // It always concerns any group.
   bool torn = false;
 };
 

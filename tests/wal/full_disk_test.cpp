@@ -53,7 +53,7 @@ TEST(FullDisk, ANewFileWaitsForRoom) {
   ASSERT_TRUE(boot.append({entry(1, 1, 1, std::string(900, 'a'))}));
   fill(boot, 3);  // the header of the next file
   ASSERT_TRUE(boot.append({entry(1, 2, 1, std::string(900, 'b'))}));
-  EXPECT_EQ(boot.image().files.size(), 2u);
+  EXPECT_EQ(log_files_in(boot.image()).size(), 2u);
   Boot again(boot.image(), options);
   ASSERT_TRUE(again.open());
   ASSERT_TRUE(again.status.ok()) << again.status.to_string();

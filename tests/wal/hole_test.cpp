@@ -173,7 +173,7 @@ TEST(Hole, WhatIsBeforeItCanBeReadAgainAndTheLogGoesOn) {
   EXPECT_TRUE(boot.read(1, 5, 5).is(Code::kNotFound));
 }
 
-TEST(Hole, ATornEndNamesTheGroupsBeforeItIsCut) {
+TEST(Hole, ATornEndConcernsAnyGroupAndIsReportedBeforeItIsCut) {
   Boot boot;
   ASSERT_TRUE(boot.open());
   ASSERT_TRUE(boot.append({entry(1, 1, 1, "a")}));
@@ -192,12 +192,7 @@ TEST(Hole, ATornEndNamesTheGroupsBeforeItIsCut) {
     ASSERT_TRUE(start.open());
     ASSERT_EQ(start.seen.size(), 1u);
     EXPECT_TRUE(start.seen[0].torn);
-    EXPECT_EQ(start.seen[0].any_group, header_too);
-    if (!header_too) {
-      EXPECT_EQ(start.seen[0].groups,
-                (std::vector<Hole::AffectedGroup>{{GroupId(2), LogIndex(1), Term(1)},
-                                                  {GroupId(5), LogIndex(1), Term(1)}}));
-    }
+    EXPECT_TRUE(start.seen[0].any_group);
     EXPECT_EQ(start.found.size(), 1u);
   }
 }
@@ -240,9 +235,7 @@ TEST(Hole, WhatIsMendedIsStillThereOnceTheTornEndIsCut) {
     if (start == 0) {
       // A power cut before that is said anew would cut it too.
       EXPECT_TRUE(next.seen[0].torn);
-      EXPECT_EQ(next.seen[0].groups,
-                (std::vector<Hole::AffectedGroup>{{GroupId(2), LogIndex(1), Term(1)},
-                                                  {GroupId(1), LogIndex(2), Term(1)}}));
+      EXPECT_TRUE(next.seen[0].any_group);
     }
     image = next.image();
   }
@@ -257,7 +250,7 @@ TEST(Hole, AFileThatLostItsEndHasLostRecords) {
   ASSERT_TRUE(boot.append({entry(1, 1, 1, "a")}));
   ASSERT_TRUE(boot.append({entry(1, 2, 1, std::string(100, 'b'))}));
   const Image image = boot.image();
-  ASSERT_EQ(image.files.size(), 2u);
+  ASSERT_EQ(log_files_in(image).size(), 2u);
   const size_t size = image.files.at(first_file()).size();
   for (size_t left = kFileHeaderBytes + 1; left < size; ++left) {
     Image cut = image;

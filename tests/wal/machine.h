@@ -135,4 +135,13 @@ void for_some_crashes(const FakeDisk& disk, size_t drawn, const Body& body) {
     once(disk.crash([&](size_t n) { return rng.below(n); }));
 }
 
+// The paths of the log's files and their spares, ascending.
+inline std::vector<std::string> log_files_in(const Image& image) {
+  std::vector<std::string> out;
+  for (const auto& [path, bytes] : image.files) {
+    if (path.ends_with(".log")) out.push_back(path);
+  }
+  return out;
+}
+
 }  // namespace drumlin::wal::test

@@ -28,7 +28,7 @@ struct ReclaimTest : ::testing::Test {
     EXPECT_TRUE(boot->machine.run([&] { status = boot->wal->reclaim({mark(1, "m")}); }));
     return status;
   }
-  size_t files() { return boot->image().files.size(); }
+  size_t files() { return log_files_in(boot->image()).size(); }
   size_t spares() {
     const Image image = boot->image();
     return static_cast<size_t>(
@@ -270,8 +270,7 @@ TEST_F(ReclaimTest, AMissingFileIsNoticedAfterwards) {
   boot->wal->cut(GroupId(1), LogIndex(2));
   ASSERT_TRUE(reclaim().ok());
   const Image image = boot->image();
-  for (const auto& [path, file] : image.files) {
-    if (path == image.files.rbegin()->first) continue;
+  for (const std::string& path : log_files_in(image)) {
     Image damaged = image;
     damaged.files.erase(path);
     Boot start(damaged, options);

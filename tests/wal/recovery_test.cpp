@@ -113,9 +113,10 @@ TEST(Recovery, DamageToWhatWasDurableIsRefused) {
   }
   ASSERT_TRUE(boot.close());
   const Image image = boot.image();
-  ASSERT_EQ(image.files.size(), 4u);
+  ASSERT_EQ(log_files_in(image).size(), 4u);
   size_t flips = 0;
-  for (const auto& [path, file] : image.files) {
+  for (const std::string& path : log_files_in(image)) {
+    const std::string& file = image.files.at(path);
     const std::vector<size_t> offsets = batch_offsets(file);
     const bool is_last = path == image.files.rbegin()->first;
     // The note at the very end is the one batch that nothing vouches for.
@@ -182,6 +183,26 @@ TEST(Recovery, DamageIsRefusedAfterTheNextStart) {
   EXPECT_TRUE(again.status.is(Code::kCorrupt));
 }
 
+TEST(Recovery, TheNewestFileOfAnEarlierReleaseIsNotedAtTheStart) {
+  Wal::Options options;
+  options.segment_bytes = 64;
+  Boot boot(Image{}, options);
+  ASSERT_TRUE(boot.open());
+  for (uint64_t i = 1; i <= 3; ++i)
+    ASSERT_TRUE(boot.append({entry(1, i, 1, "x")}));
+  Image old = boot.image();
+  ASSERT_EQ(std::erase_if(old.files, [](auto& f) { return f.first.starts_with("wal/newest-"); }),
+            1u);
+  Boot upgraded(old, options);
+  ASSERT_TRUE(upgraded.open());
+  ASSERT_TRUE(upgraded.status.ok());
+  Image damaged = upgraded.image();
+  damaged.files.erase(log_files_in(damaged).back());
+  Boot start(damaged, options);
+  ASSERT_TRUE(start.open());
+  EXPECT_TRUE(start.status.is(Code::kCorrupt));
+}
+
 TEST(Recovery, AMissingFileIsRefused) {
   Wal::Options options;
   options.segment_bytes = 64;
@@ -190,17 +211,19 @@ TEST(Recovery, AMissingFileIsRefused) {
   ASSERT_TRUE(boot.open());
   for (uint64_t i = 1; i <= 4; ++i)
     ASSERT_TRUE(boot.append({entry(1, i, 1, "x")}));
-  for (const auto& [path, file] : boot.image().files) {
+  for (const std::string& path : log_files_in(boot.image())) {
     Image damaged = boot.image();
     damaged.files.erase(path);
     Boot start(damaged, options);
     ASSERT_TRUE(start.open());
-    const bool is_last = path == boot.image().files.rbegin()->first;
-    EXPECT_EQ(start.status.is(Code::kCorrupt), !is_last) << path;
-    if (!is_last) {
-      EXPECT_NE(start.status.message().find("a log file is missing"), std::string::npos);
-    }
+    EXPECT_TRUE(start.status.is(Code::kCorrupt)) << path;
+    EXPECT_NE(start.status.message().find("a log file is missing"), std::string::npos);
   }
+  Image emptied = boot.image();
+  emptied.files.rbegin()->second.clear();
+  Boot without_header(emptied, options);
+  ASSERT_TRUE(without_header.open());
+  EXPECT_TRUE(without_header.status.is(Code::kCorrupt));
   Image renamed = boot.image();
   auto last = renamed.files.extract(std::prev(renamed.files.end()));
   last.key() = "wal/wal-0000000000000009.log";

@@ -205,7 +205,7 @@ TEST(Wal, RotatesToFilesNamedByTheirFirstRecord) {
   }
   // 64 + 3 * 320 bytes fit, one more does not.
   const Image image = boot.image();
-  ASSERT_EQ(image.files.size(), 4u);
+  ASSERT_EQ(log_files_in(image).size(), 4u);
   for (const char* name : {"wal/wal-0000000000000001.log", "wal/wal-0000000000000004.log",
                            "wal/wal-0000000000000007.log", "wal/wal-000000000000000a.log"}) {
     ASSERT_TRUE(image.files.contains(name)) << name;

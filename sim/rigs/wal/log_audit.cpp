@@ -74,8 +74,12 @@ void LogUser::audit_directory() {
   if (!directory.ok()) return;
   size_t logs = 0;
   size_t spares = 0;
-  for (const auto& [name, inode] : (*directory)->dir.entries())
-    ++(name.starts_with("free-") ? spares : logs);
+  size_t notes = 0;
+  for (const auto& [name, inode] : (*directory)->dir.entries()) {
+    size_t& others = name.starts_with("newest-") ? notes : logs;
+    ++(name.starts_with("free-") ? spares : others);
+  }
+  findings_.require(notes <= 1, notes, " files name the newest one");
   // The next log file exists before its first batch is written.
   const size_t being_made = log_->writing_since() ? 1 : 0;
   const size_t known = log_->files().size();

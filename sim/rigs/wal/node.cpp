@@ -197,7 +197,7 @@ void LogNode::lose_file(uint64_t which) {
     if (name.starts_with("wal-")) files.push_back(wal.directory + "/" + name);
   }
   if (files.size() < 2) return;
-  const std::string& file = files[which % (files.size() - 1)];
+  const std::string& file = files[which % files.size()];
   if (!disk_.log.needs(file) || !machine_.disk().remove(file).ok()) return;
   (*directory)->dir.make_durable((*directory)->dir.mark());
   disk_.log.file_lost = true;
