@@ -17,6 +17,12 @@ bool Context::may_send_to(const Entry& remote) const {
   return gate.takes_writes() && (is_webhook || remote.record.owner == gate.known().record.owner);
 }
 
+// Work goes on after this node has handed its shard over, and may outlast the replica.
+uint32_t Context::shard_level(uint32_t shard) const {
+  if (local.leader(shard) == origin.node) return local.shard_level(shard);
+  return local.level_of(origin.node).value_or(shard::kNewestLevel);
+}
+
 std::vector<uint32_t> Context::led_shards() const {
   std::vector<uint32_t> out;
   for (uint32_t shard = 0; shard < router.shards().shards(); ++shard) {

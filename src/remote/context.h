@@ -39,6 +39,9 @@ struct Context {
   // forked since the remote was last resumed.
   bool may_send_to(const Entry& remote) const;
   std::vector<uint32_t> led_shards() const;
+  // The feature level of the shard, or a higher one: at worst the shard refuses a command, and its
+  // next leader does the work again. A level that is too low would drop what must be checked later.
+  uint32_t shard_level(uint32_t shard) const;
   // Adds to a counter of that remote.
   void count_sent(std::string_view remote, uint64_t items, uint64_t bytes) const;
   void count_error(std::string_view remote) const;

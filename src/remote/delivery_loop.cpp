@@ -77,15 +77,9 @@ uint32_t Work::shard() const {
                                    c.router.shards().shards());
 }
 
-// A delivery goes on after its node has handed the shard over, and may outlast the replica.
-uint32_t Work::shard_level() const {
-  if (c.local.leader(shard()) == c.origin.node) return c.local.shard_level(shard());
-  return c.local.level_of(c.origin.node).value_or(shard::kNewestLevel);
-}
-
 Status Work::change_doubts(std::vector<shard::Doubt> added,
                            std::vector<shard::Doubt> forgotten) const {
-  if (shard_level() < shard::kDoubts) return {};
+  if (c.shard_level(shard()) < shard::kDoubts) return {};
   const auto reply = c.write(shard(), shard::ChangeDoubts{bucket->incarnation, to->record.name,
                                                           std::move(added), std::move(forgotten)});
   if (reply.ok() && reply->code == Code::kOk) return {};

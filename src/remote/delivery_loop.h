@@ -42,9 +42,6 @@ struct Work {
   // Whether to begin another step. Short rounds store the progress often.
   bool has_time() const;
   uint32_t shard() const;
-  // The feature level of the shard, or a higher one: at worst the shard refuses a command, and its
-  // next leader delivers again. A level that is too low would drop what must be checked later.
-  uint32_t shard_level() const;
   // For bucket replication. Does nothing below the level kDoubts. Yields.
   Status change_doubts(std::vector<shard::Doubt> added,
                        std::vector<shard::Doubt> forgotten = {}) const;

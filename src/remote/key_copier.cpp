@@ -179,7 +179,7 @@ Result<bool> KeyCopier::copy(const Destination::Version& version, CopyReceipt re
     std::erase(receipt.ids, made->id);
     receipt.ids.push_back(made->id);
     if (version.record.object.size >= transfer::kMinPartBytes &&
-        work_.shard_level() >= shard::kSharedParts)
+        work_.c.shard_level(shard_) >= shard::kSharedParts)
       receipt.etag = made->etag;
     if (receipt.ids.size() > kMaxCopiesOfVersion) receipt.ids.erase(receipt.ids.begin());
     if (receipt.ids.size() == 1) shard::note_tags_and_lock(receipt, version.record.object);

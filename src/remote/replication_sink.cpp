@@ -89,7 +89,7 @@ shard::FeedCursor cursor_before(const feed::Change& change) {
 }
 
 bool has_rechecks(const Work& work) {
-  return work.shard_level() >= shard::kRechecks;
+  return work.c.shard_level(work.shard()) >= shard::kRechecks;
 }
 
 // Covers the unanswered requests. Without any, it covers whatever an interrupted delivery may have
@@ -160,7 +160,7 @@ Result<shard::Doubts> oldest_doubts(const Work& work, uint32_t limit) {
 
 // A round follows each new doubt, because it comes with an event or from a round.
 void plan_doubts(const Work& work, shard::Scan& scan) {
-  if (scan.doubts_due != WallTime() || work.shard_level() < shard::kDoubts) return;
+  if (scan.doubts_due != WallTime() || work.c.shard_level(work.shard()) < shard::kDoubts) return;
   const auto oldest = oldest_doubts(work, 1);
   if (oldest.ok() && oldest->each.empty()) return;
   const WallTime since = oldest.ok() ? oldest->each.front().change.time : work.c.now();

@@ -61,7 +61,7 @@ Status finish_move(Context& c, uint32_t shard, const shard::Relocation& row,
   if (tier.replaced.cancelled()) return {Code::kUnavailable, "the tier was changed during a move"};
   // The command releases the local copy, so the object must be in the tier that was verified.
   DRUMLIN_CHECK_EQ(object.id, tier.record.id);
-  if (c.local.shard_level(shard) < shard::kTierEtags) etag.clear();
+  if (c.shard_level(shard) < shard::kTierEtags) etag.clear();
   return c.write(shard, shard::FinishMove{row.body.number, object, std::move(etag)}).status();
 }
 
@@ -178,7 +178,7 @@ Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, co
   uint32_t first = 0;
   if (row.failures == 0) {
     DRUMLIN_ASSIGN(const std::string etag, verify_stored(tier, row, last_chunk(row.body) + 1));
-    if (etag == row.etag || c.local.shard_level(shard) < shard::kTierEtags) return {};
+    if (etag == row.etag || c.shard_level(shard) < shard::kTierEtags) return {};
     // An upgrade must not download the whole tier, which its provider may charge for.
     if (row.etag.empty()) first = last_chunk(row.body);
   }

@@ -28,6 +28,7 @@ constexpr size_t kMaxRemembered = 10'000;
 struct Expiry::Walk {
   const shard::BucketRecord& bucket;
   const uint32_t shard;
+  const uint32_t level;  // of the shard at the start, since the walk may outlast this replica
   const lifecycle::Rules& rules;
   const WallTime now;
   WallTime modified{};                 // of the last visited version
@@ -135,6 +136,7 @@ Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellat
   const lifecycle::Rules rules = rules_of(bucket);
   Walk walk{.bucket = bucket,
             .shard = shard,
+            .level = local_.shard_level(shard),
             .rules = rules,
             .now = local_.cluster_time(runtime_.clock()),
             .modified = {},
@@ -232,8 +234,7 @@ Status Expiry::move_if_due(Walk& walk, const shard::ListedKey& item, WallTime si
   const bool asks_for_tags = std::ranges::any_of(walk.rules, [](const lifecycle::Rule& rule) {
     return !rule.transitions.empty() && !rule.filter.tags.empty();
   });
-  if (!may_be_due || (!asks_for_tags && tier_by(nullptr).empty()) ||
-      local_.shard_level(walk.shard) < shard::kRemotes) {
+  if (!may_be_due || (!asks_for_tags && tier_by(nullptr).empty()) || walk.level < shard::kRemotes) {
     return {};
   }
   DRUMLIN_ASSIGN(const lifecycle::Tags* const tags, tags_of(walk, item));
@@ -318,8 +319,7 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
   del.when = std::move(as_seen);
   del.only_marker = lonely;
   // A client may have made this version the current one again since it was listed.
-  if (!lonely && local_.shard_level(walk.shard) >= shard::kSafeExpiry)
-    del.behind = walk.latest_rank;
+  if (!lonely && walk.level >= shard::kSafeExpiry) del.behind = walk.latest_rank;
   DRUMLIN_ASSIGN(const shard::Reply reply, write(walk, command_of(std::move(del))));
   if (reply.code == Code::kOk) removed_.Increment();
   if (reply.code == Code::kAborted) return {Code::kAborted, "the bucket has changed"};

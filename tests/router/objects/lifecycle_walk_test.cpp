@@ -1,0 +1,67 @@
+// A round of lifecycle rules over the partitions that a node leads.
+#include <gtest/gtest.h>
+
+#include "router/objects/expiry.h"
+#include "tests/router/cluster.h"
+
+namespace drumlin::router::test {
+namespace {
+
+// Leads a shard until it is first asked to, and has an empty replica of it a moment later.
+struct LeavingLeader final : replica::ReplicaSet {
+  LeavingLeader(replica::Services& services, Clock& own_clock)
+      : ReplicaSet(services, {}, {}), clock(own_clock) {}
+  NodeId leader(uint32_t /*shard*/) const override {
+    led_at = clock.now();
+    return NodeId(1);
+  }
+  uint32_t shard_level(uint32_t /*shard*/) const override {
+    return clock.now() == led_at ? shard::kNewestLevel : 0;
+  }
+  shard::ShardSite site(uint32_t /*shard*/) const override { return {}; }
+  WallTime cluster_time(const Clock& at) const override { return at.wall() + 24h; }
+
+  Clock& clock;
+  mutable Instant led_at;
+};
+
+TEST(LifecycleWalk, DeletesOnlyBehindALaterVersionAlsoAfterItsReplicaHasLeft) {
+  Cluster c;
+  replica::Services services = c.storage.services(c.world, c.world.observer());
+  LeavingLeader own(services, c.world.clock());
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    const auto client = c.client();
+    Buckets buckets(c.world, c.world.observer(), *client);
+    ASSERT_TRUE(buckets.create("b", c.in(5s)).ok());
+    lifecycle::Rule rule;
+    rule.enabled = true;
+    rule.noncurrent_days = 1;
+    const shard::Pairs settings = {
+        {std::string(shard::kVersioningItem), std::string(shard::kVersioningEnabled)},
+        {std::string(shard::kLifecycleItem), lifecycle::encode({rule}, "")}};
+    for (const auto& [item, value] : settings)
+      ASSERT_TRUE(buckets.set({"b", item, value}, c.in(5s)).ok());
+    for (const char* body : {"old", "new"})
+      ASSERT_TRUE(router->put_object("b", "k", {}, Blob(std::string(body)), {}, c.in(5s)).ok());
+
+    std::vector<uint64_t> behind;
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+      if (const auto* del = get_if<shard::DeleteIf>(&command.payload))
+        behind.push_back(del->behind);
+    };
+    Expiry expiry(c.world, c.world.observer(), NodeId(1), *client, own, buckets, 10s);
+    Cancellation stop;
+    c.world.spawn("lifecycle", [&] { expiry.run(stop); });
+    ASSERT_TRUE(c.world.sleep_for(5s).ok());
+    stop.cancel();
+    ASSERT_TRUE(c.world.sleep_for(1s).ok());
+    router->stop();
+    ASSERT_EQ(behind.size(), 1U);
+    EXPECT_NE(behind.front(), 0U);
+  });
+}
+
+}  // namespace
+}  // namespace drumlin::router::test
