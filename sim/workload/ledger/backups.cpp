@@ -156,7 +156,8 @@ void LedgerWorkload::check_moment(const std::set<size_t>& steps, size_t cut, Wal
   // A moment orders changes only as well as the nodes' clocks agree (docs/BACKUP.md).
   const Duration error = clock_error(cluster_);
   for (size_t i = 0; i < ledger_.steps.size(); ++i) {
-    const bool before = i < cuts_[cut].steps || ledger_.steps[i].answered < at - error;
+    const bool before = i < cuts_[cut].steps || (ledger_.steps[i].is_dated_by_commit &&
+                                                 ledger_.steps[i].answered < at - error);
     const bool later = i >= cuts_[cut + 1].steps || ledger_.steps[i].begun > at + error;
     if (steps.contains(i) ? later : before) {
       verdict_.safety("backup",

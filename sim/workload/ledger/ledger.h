@@ -26,6 +26,8 @@ struct Ledger {
     Content writes;  // an empty value deletes
     WallTime begun{};
     WallTime answered = WallTime::max();
+    // Release 0.1.0 dates the writes of a transaction when it is finished, after its answer.
+    bool is_dated_by_commit = true;
   };
 
   static bool in_bucket(const std::string& key) { return key.starts_with("object"); }

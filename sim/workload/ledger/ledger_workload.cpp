@@ -4,6 +4,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "sim/plan/old_release.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -134,6 +136,9 @@ void LedgerWorkload::add_step(Rng& rng) {
     step.writes[key] = object && rng.chance(1, 4) ? source_ : value();
     if (now.contains(key) && rng.chance(1, 4)) step.writes[key].clear();
   }
+  step.is_dated_by_commit = plan_.old_nodes == 0 ||
+                            old_feature_level(plan_) >= shard::kCommitTimes ||
+                            cluster_.serves_all_features();
   ledger_.steps.push_back(std::move(step));
   step_in_doubt_ = false;
 }
