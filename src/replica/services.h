@@ -91,10 +91,11 @@ struct Services {
   rpc::Nodes& nodes;
   const ClusterView& cluster;
   Options options;
-  size_t uncommitted_bytes = 0;  // total of all groups that lead; updated by Group
-  RateLimiter snapshots{};       // for snapshots, and chunks that no client waits for
-  RateLimiter read_back{};       // limits reads of old log entries for followers that are behind
-  RateMeter proposed{};          // rate of proposals to all groups that lead
+  size_t uncommitted_bytes = 0;      // total of all groups that lead; updated by Group
+  RateLimiter snapshots{};           // for snapshots, and chunks that no client waits for
+  size_t snapshots_in_transfer = 0;  // of all groups; updated by Snapshots
+  RateLimiter read_back{};  // limits reads of old log entries for followers that are behind
+  RateMeter proposed{};     // rate of proposals to all groups that lead
   // There are new events of a feed in a shard whose leader this node had asked (shard::ReadFeed::tell).
   std::function<void(uint32_t shard)> on_news{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.

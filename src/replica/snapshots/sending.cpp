@@ -119,9 +119,10 @@ bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
   Result<LogIndex> sent = Status(Code::kCancelled);
-  // At the rate limit, a further transfer only makes the others slower, and the log may then outrun
-  // all of them for ever. So a learner waits. A voter does not, because commits may need it.
-  while (!sending_.empty() && wanted_still(wanted) && !core_.members().votes(wanted.peer) &&
+  // At the rate limit, a further transfer of any shard only makes the others slower, and the log may
+  // then outrun all of them for ever. So a learner waits. A voter does not: commits may need it.
+  while (services_.snapshots_in_transfer > 0 && wanted_still(wanted) &&
+         !core_.members().votes(wanted.peer) &&
          waited_for_rate_limit(services_, loop_.stopping())) {
   }
   Semaphore& turns = loop_.snapshot_turns(wanted.peer);
@@ -149,7 +150,9 @@ Result<LogIndex> Snapshots::send_all(const raft::Output::Snapshot& wanted) {
     if (image.index < core_.log().start())
       return Status(Code::kAborted, "the log was cut meanwhile");
     const auto pin = sending_.insert(image.index);
+    ++services_.snapshots_in_transfer;
     auto sent = send_image(image, wanted, round);
+    --services_.snapshots_in_transfer;
     sending_.erase(pin);
     if (!sent.ok() || *sent != LogIndex()) return sent;
     services_.runtime.probe("replica.snapshot_round_repeated");
