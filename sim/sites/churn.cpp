@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 
 #include "base/hash/digest.h"
@@ -202,7 +203,10 @@ class Changes {
 // Without what names the request, or the site.
 std::string describe_answer(const SiteClient::Answer& answer, bool is_object) {
   if (!answer.ok()) return std::to_string(answer.status);
-  if (!is_object) return answer.body;
+  if (!is_object) {
+    // Each site judges that by its own clocks, from `expires`, which is compared.
+    return boost::replace_all_copy(answer.body, R"("expired":true)", R"("expired":false)");
+  }
   std::string out = fmt::format("{:016x}", xxh3(answer.body));
   for (const char* name :
        {"ETag", "Last-Modified", "x-amz-meta-color", "x-amz-tagging-count",
