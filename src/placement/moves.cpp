@@ -46,7 +46,7 @@ class MovePlanner {
       if (load_.shards[shard].led) restore_copies(shard);
     }
     // While a node is away its share is not known.
-    if (registry_.balance == Registry::Balance::kOn &&
+    if (registry_.balance == Registry::Balance::kOn && !active_.empty() &&
         std::ranges::all_of(active_, [this](NodeId id) { return nodes_.at(id).load.up; })) {
       for (const uint32_t shard : by_size)
         spread_over_zones(shard);

@@ -211,6 +211,18 @@ TEST(Moves, ABusyClusterBalancesOneShardAtATimeButRepairsMany) {
   EXPECT_GT(cluster.registry.shards_held_by(added), 10U);
 }
 
+// The last active node may die while the others are being drained.
+TEST(Moves, NothingMovesWithoutAnActiveNode) {
+  MovingCluster cluster(3, 8);
+  ++cluster.registry.version;
+  cluster.registry.balance = Registry::Balance::kOn;
+  cluster.registry.nodes.at(NodeId(1)).state = NodeRecord::State::kDraining;
+  cluster.registry.nodes.at(NodeId(2)).state = NodeRecord::State::kDraining;
+  cluster.registry.nodes.at(NodeId(3)).state = NodeRecord::State::kDead;
+  ASSERT_FALSE(cluster.registry.is_fixed());
+  EXPECT_TRUE(plan_moves(cluster.registry, cluster.load).empty());
+}
+
 TEST(Moves, AnySequenceOfChangesComesToRestWithAllCopies) {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     SCOPED_TRACE(seed);
