@@ -1,6 +1,7 @@
 #include "replica/copies/sole_copies.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -37,10 +38,34 @@ bool may_have_copies(drives::BodyFiles& files, uint32_t shard, const drives::Dri
   return !listed.ok() || std::ranges::any_of(*listed, is_copy);
 }
 
+// Waits briefly until the replicas have applied the entries that their logs have now. Returns those
+// that have not.
+std::map<GroupId, LogIndex> await_present_entries(Services& services, const Groups& groups) {
+  constexpr Duration kPatience = 2s;
+  constexpr Duration kPause = 20ms;
+  std::map<GroupId, LogIndex> awaited;
+  for (const auto& [id, group] : groups) {
+    if (!group->life().vacant()) awaited.emplace(id, group->core().last_index());
+  }
+  const auto is_applied = [&groups](const auto& each) {
+    const Group& group = *groups.at(each.first);
+    // A new leader may have replaced the end of the log by fewer entries.
+    return group.applied() >= std::min(each.second, group.core().last_index());
+  };
+  const Instant end = after(services.runtime.clock(), kPatience);
+  std::erase_if(awaited, is_applied);
+  while (!awaited.empty() && services.runtime.clock().now() < end) {
+    services.runtime.sleep_for(kPause).ignore();
+    std::erase_if(awaited, is_applied);
+  }
+  return awaited;
+}
+
 }  // namespace
 
 Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& services,
                                     const Groups& groups, CopyProof& proof) {
+  const std::map<GroupId, LogIndex> behind = await_present_entries(services, groups);
   SoleCopies out;
   for (const auto& [id, group] : groups) {
     const bool vacant = group->life().vacant();
@@ -48,11 +73,11 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
                             vacant ? 0 : group->applied().value()};
     if (vacant && !may_have_copies(*services.files, request.shard, drive)) continue;
     // Neither this replica nor the others know the bodies of entries that they have not applied.
-    if (!vacant && group->core().leader() == NodeId() &&
-        group->applied() < group->core().last_index() &&
-        may_have_copies(*services.files, request.shard, drive)) {
+    if (behind.contains(id) && may_have_copies(*services.files, request.shard, drive)) {
+      const bool is_led = group->core().leader() != NodeId();
       return Status(Code::kUnavailable, "shard " + id.to_string() +
-                                            " has no leader, and has not applied its last writes");
+                                            (is_led ? "" : " has no leader, and") +
+                                            " has not applied its last writes");
     }
     raft::Nodes others =
         vacant ? services.cluster.placement_of(id).voters : group->core().members().all();
