@@ -143,6 +143,12 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
   // A node that dials an outdated address is told that it has reached another node.
   if (probe == "membership.refused" && world_.chaos().probes().contains("sim.address_reused"))
     return;
+  // An earlier release cannot finish its join once the cluster names its disks.
+  if (probe == "membership.refused" && this->node(node) != nullptr &&
+      this->node(node)->parts().config.feature_level < shard::kNamedDisks &&
+      registry().names_disks && registry().is_joining(NodeId(node))) {
+    return;
+  }
   // A replica that was made to differ discards its state.
   if (probe == "replica.state_lost" && diverges()) return;
   raft_.claims_damage(NodeId(node), claim->second);
