@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 
 #include "base/hash/digest.h"
@@ -205,7 +204,11 @@ std::string describe_answer(const SiteClient::Answer& answer, bool is_object) {
   if (!answer.ok()) return std::to_string(answer.status);
   if (!is_object) {
     // Each site judges that by its own clocks, from `expires`, which is compared.
-    return boost::replace_all_copy(answer.body, R"("expired":true)", R"("expired":false)");
+    constexpr std::string_view kExpired = R"("expired":true)";
+    std::string body = answer.body;
+    for (size_t at = body.find(kExpired); at != std::string::npos; at = body.find(kExpired, at))
+      body.replace(at, kExpired.size(), R"("expired":false)");
+    return body;
   }
   std::string out = fmt::format("{:016x}", xxh3(answer.body));
   for (const char* name :

@@ -41,8 +41,8 @@ bool may_have_copies(drives::BodyFiles& files, uint32_t shard, const drives::Dri
 // Waits briefly until the replicas have applied the entries that their logs have now. Returns those
 // that have not.
 std::map<GroupId, LogIndex> await_present_entries(Services& services, const Groups& groups) {
-  constexpr Duration kPatience = 2s;
-  constexpr Duration kPause = 20ms;
+  constexpr Duration kApplyTimeout = 2s;
+  constexpr Duration kApplyPause = 20ms;
   std::map<GroupId, LogIndex> awaited;
   for (const auto& [id, group] : groups) {
     if (!group->life().vacant()) awaited.emplace(id, group->core().last_index());
@@ -52,10 +52,10 @@ std::map<GroupId, LogIndex> await_present_entries(Services& services, const Grou
     // A new leader may have replaced the end of the log by fewer entries.
     return group.applied() >= std::min(each.second, group.core().last_index());
   };
-  const Instant end = after(services.runtime.clock(), kPatience);
+  const Instant end = after(services.runtime.clock(), kApplyTimeout);
   std::erase_if(awaited, is_applied);
   while (!awaited.empty() && services.runtime.clock().now() < end) {
-    services.runtime.sleep_for(kPause).ignore();
+    services.runtime.sleep_for(kApplyPause).ignore();
     std::erase_if(awaited, is_applied);
   }
   return awaited;

@@ -119,8 +119,8 @@ bool Snapshots::wanted_still(const raft::Output::Snapshot& wanted) const {
 
 void Snapshots::send(const raft::Output::Snapshot& wanted) {
   Result<LogIndex> sent = Status(Code::kCancelled);
-  // At the rate limit, a further transfer of any shard only makes the others slower, and the log may
-  // then outrun all of them for ever. So a learner waits. A voter does not: commits may need it.
+  // At the rate limit, a further transfer of any shard only makes the others slower, and the log
+  // may then outrun them all for ever. So a learner waits. A voter does not: commits may need it.
   while (services_.snapshots_in_transfer > 0 && wanted_still(wanted) &&
          !core_.members().votes(wanted.peer) &&
          waited_for_rate_limit(services_, loop_.stopping())) {
