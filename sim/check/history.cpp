@@ -154,6 +154,8 @@ void History::note_bucket(LogIndex index, const shard::Command& command,
                           const shard::Reply& reply) {
   const auto note = [&](const std::string& name) {
     buckets_[name][index] = reply.bucket && visible(*reply.bucket);
+    is_being_created_[name][index] =
+        reply.bucket && reply.bucket->state == shard::BucketState::kCreating;
   };
   command.payload.visit([&](const auto& payload) {
     if constexpr (requires { payload.name; }) {
@@ -444,8 +446,23 @@ void History::check_list(const List& list) {
   }
 }
 
+// A restart of the catalogue completes a creation that has reached all partitions, without an entry
+// that says so (shard/recovery/catalogue.cpp). The next entry about the bucket shows whether it has.
+bool History::may_be_created_by_restart(const Seen& seen) const {
+  const auto restarts = raft_.restarts().find(GroupId(shard::kCatalogueShard));
+  const auto states = is_being_created_.find(seen.bucket);
+  if (restarts == raft_.restarts().end() || states == is_being_created_.end()) return false;
+  return std::ranges::any_of(restarts->second, [&](LogIndex restart) {
+    const auto next = states->second.upper_bound(restart);
+    return restart <= seen.window.high && next != states->second.begin() &&
+           std::prev(next)->second &&
+           (next == states->second.end() || next->first > seen.window.low);
+  });
+}
+
 void History::check_seen(const Seen& seen) {
   verdict_.evaluated("bucket");
+  if (seen.visible && may_be_created_by_restart(seen)) return;
   const auto states = buckets_.find(seen.bucket);
   if (held<bool>(states == buckets_.end() ? nullptr : &states->second, false, seen.window,
                  [&](bool state) { return state == seen.visible; })) {

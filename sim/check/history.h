@@ -247,6 +247,7 @@ class History {
   void check_listed(const List& list);
   void check_prefixes(const List& list);
   void check_list(const List& list);
+  bool may_be_created_by_restart(const Seen& seen) const;
   void check_seen(const Seen& seen);
   const Timeline<std::optional<Value>>* timeline(std::string_view bucket,
                                                  std::string_view key) const;
@@ -284,8 +285,9 @@ class History {
   std::map<std::pair<uint32_t, uint64_t>, shard::ObjectAttributes> uploads_;
   std::map<std::pair<uint32_t, uint64_t>, uint64_t> part_bytes_;
   std::map<std::string, Timeline<bool>, std::less<>> buckets_;  // visible or not
-  std::map<std::string, std::vector<std::string>> effects_;     // by Value::id: "bucket/key"
-  std::map<std::string, size_t, std::less<>> copies_;           // that keep an id, by "bucket/key"
+  std::map<std::string, std::map<LogIndex, bool>> is_being_created_;
+  std::map<std::string, std::vector<std::string>> effects_;  // by Value::id: "bucket/key"
+  std::map<std::string, size_t, std::less<>> copies_;        // that keep an id, by "bucket/key"
   std::set<std::pair<std::pair<uint64_t, uint64_t>, std::pair<uint32_t, uint64_t>>> sessions_;
   std::map<std::pair<uint32_t, shard::RequestDigest>, Told> told_;
   // "bucket/key" that a batch or transaction may have written. Timelines lack those writes.

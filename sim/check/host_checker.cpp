@@ -104,7 +104,8 @@ std::string HostChecker::wrong_copies() const {
     ever.emplace(node);
   const size_t founded = plan_.founders() == 2 ? 1 : std::min(3U, plan_.founders());
   // A restarted shard has one voter, and gets further ones only on other hosts.
-  const bool may_have_fewer = plan_.has(FaultKind::kReplicas) || cluster_.raft().has_seen_restart();
+  const bool may_have_fewer =
+      plan_.has(FaultKind::kReplicas) || !cluster_.raft().restarts().empty();
   const size_t kept = may_have_fewer ? 1 : founded;
   const size_t min_copies =
       std::min<size_t>(registry.factor, std::max(by_host(registry.active()).size(), kept));

@@ -89,7 +89,8 @@ class RaftChecker {
   // Whether the node is a member, and its disk has all committed entries.
   bool has_all_committed(NodeId node, GroupId group) const;
 
-  bool has_seen_restart() const { return has_seen_restart_; }
+  // The indexes at which shards were restarted.
+  const std::map<GroupId, std::set<LogIndex>>& restarts() const { return restarts_; }
   // From now on an operator may restart shards that have lost their majority
   // (shard/recovery/restart.h). The host commits its log alone, and must then have applied every
   // committed entry. `members_in_state`: those that the replica has just loaded.
@@ -207,7 +208,7 @@ class RaftChecker {
   std::map<GroupId, Group> groups_;
   MembersInState members_in_state_;  // null: no restarts are expected
   OnRestart on_restart_;
-  bool has_seen_restart_ = false;
+  std::map<GroupId, std::set<LogIndex>> restarts_;
   std::function<DiskId(NodeId)> disk_of_ = [](NodeId /*node*/) { return DiskId(); };
   std::map<NodeId, DiskId> used_disks_;  // the last of each node that has entered a term
   std::set<NodeId> lost_;

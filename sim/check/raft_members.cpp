@@ -111,7 +111,7 @@ void RaftChecker::restarted(NodeId node, GroupId id, LogIndex index, Term term,
   group.committed[index] = term;
   group.committed_by[index] = term;
   group.changes[{index, term}] = members;
-  has_seen_restart_ = true;
+  restarts_[id].insert(index);
   on_restart_(id, index);
 }
 

@@ -7,28 +7,28 @@
 namespace drumlin::router::test {
 namespace {
 
-// Leads a shard until it is first asked to, and has an empty replica of it a moment later.
+// Leads a shard when it is asked, and has an empty replica of it after the next wait.
 struct LeavingLeader final : replica::ReplicaSet {
-  LeavingLeader(replica::Services& services, Clock& own_clock)
-      : ReplicaSet(services, {}, {}), clock(own_clock) {}
+  LeavingLeader(replica::Services& services, Scheduler& own_scheduler)
+      : ReplicaSet(services, {}, {}), scheduler(own_scheduler) {}
   NodeId leader(uint32_t /*shard*/) const override {
-    led_at = clock.now();
+    led_at = scheduler.switches();
     return NodeId(1);
   }
   uint32_t shard_level(uint32_t /*shard*/) const override {
-    return clock.now() == led_at ? shard::kNewestLevel : 0;
+    return scheduler.switches() == led_at ? shard::kNewestLevel : 0;
   }
   shard::ShardSite site(uint32_t /*shard*/) const override { return {}; }
   WallTime cluster_time(const Clock& at) const override { return at.wall() + 24h; }
 
-  Clock& clock;
-  mutable Instant led_at;
+  Scheduler& scheduler;
+  mutable uint64_t led_at = 0;
 };
 
 TEST(LifecycleWalk, DeletesOnlyBehindALaterVersionAlsoAfterItsReplicaHasLeft) {
   Cluster c;
   replica::Services services = c.storage.services(c.world, c.world.observer());
-  LeavingLeader own(services, c.world.clock());
+  LeavingLeader own(services, c.world.scheduler());
   c.run([&] {
     raise_all(c);
     const auto router = c.router();
