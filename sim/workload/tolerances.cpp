@@ -43,8 +43,8 @@ void check_served(Cluster& cluster, Instant asked, int status, std::string_view 
   if (status == 0 || asked < cluster.calm_since()) return;
   // Its 503 is an answer, and the right one while a shard changes leaders. The checkup asks again.
   if (request == "GET /health/caught-up") return;
-  // A fenced site must not be ready, however calm it is.
-  if (request == "GET /health/ready" && !cluster.keeps_role() &&
+  // A fenced site must not be ready, however calm it is. The second site never keeps its role.
+  if (request == "GET /health/ready" && (!cluster.keeps_role() || cluster.site() != 0) &&
       body.find("is fenced") != std::string_view::npos)
     return;
   cluster.verdict().evaluated("refusal");
