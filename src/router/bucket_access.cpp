@@ -99,6 +99,11 @@ Result<shard::BucketRecord> BucketAccess::lookup_for(std::string_view bucket, st
     DRUMLIN_ASSIGN(record, lookup(bucket, /*fresh=*/true, call.deadline));
     may = check(record);
   }
+  if (may.is(Code::kPermissionDenied) && record.state == shard::BucketState::kReopening) {
+    // The refusal shows the new settings. Until the partitions have them too, another node could
+    // still grant a later request by the old ones.
+    DRUMLIN_TRY(ask_router([&] { return buckets_.complete_change(record, call.deadline); }));
+  }
   DRUMLIN_TRY(may);
   return record;
 }
