@@ -48,6 +48,8 @@ NodeView Doctor::own_view(const GetView& request) const {
   out.refuses_entries = facts.space == replica::Space::Level::kFull;
   out.short_for_bodies = facts.short_for_bodies;
   out.stopping = parts_.stopping;
+  for (const auto& [shard, replica] : facts.replicas)
+    out.held.push_back(shard);
   for (const auto& [id, group] : parts_.replicas.groups()) {
     const raft::Raft& core = group->core();
     if (core.role() != raft::Role::kLeader || core.state_lost()) continue;

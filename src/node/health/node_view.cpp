@@ -9,6 +9,7 @@ namespace {
 void view_fields(auto& a, NodeView& v, std::string& conditions) {
   a(v.version, conditions, v.fetches_bodies, v.refuses_entries, v.led, v.coding_shards,
     v.unreadable_without, v.details, v.short_for_bodies, v.stopping);
+  if (a.more()) a(v.held);
 }
 
 }  // namespace

@@ -140,11 +140,17 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
   uint64_t endangered = 0;
   std::map<std::string_view, std::set<NodeId>> causes;
   const auto stays = [node](NodeId voter) { return voter != node; };
+  const auto own = views.find(node);
+  // The registry may be outdated, so only the node itself can rule out that it has a replica.
+  const auto may_hold = [&](size_t number) {
+    return registry.shards[number].holders.contains(node) || own == views.end() ||
+           std::ranges::count(own->second.held, number) > 0;
+  };
   StopVerdict out;
   for (size_t number = 0; number < leaders.size(); ++number) {
     const LedShard* const shard = leaders[number];
     if (shard == nullptr) {
-      if (registry.shards[number].holders.contains(node)) ++unled;
+      if (may_hold(number)) ++unled;
       continue;
     }
     if (!shard->members.votes(node)) continue;

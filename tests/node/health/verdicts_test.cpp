@@ -87,6 +87,9 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
       {3, [](C c) { c.view(1).short_for_bodies = c.view(3).short_for_bodies = true; }, ""},
       {3, [](C c) { c.view(3).led.clear(); }, "no leader has reported on 1 of its shards"},
       {6, [](C c) { c.view(4).led.clear(); }, ""},
+      // The registry is outdated: the shard has moved to the node.
+      {6, [](C c) { c.view(4).led.clear(), c.view(2).held = {3}; }, "no leader has reported on 1"},
+      {6, [](C c) { c.view(4).led.clear(), c.stop(2); }, "no leader has reported on 1"},
       // A deposed leader still remembers complete followers.
       {3,
        [](C c) {
