@@ -151,6 +151,7 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   replica.has_certain_loss = damage.certain();
   if (damage.mark == 0 && same_disk) replica.lost.clear();
   // The recovered log is durable, because opening it has synced it.
+  replica.pending.clear();
   replica.log.clear();
   replica.log.insert(committed.begin(), committed.lower_bound(log.start()));
   for (LogIndex i = std::max(log.start(), LogIndex(1)); i <= log.last_index(); ++i)
@@ -242,8 +243,13 @@ void RaftChecker::sending(NodeId node, GroupId group, const raft::Message& messa
     const auto logged = replica.log.find(message.index);
     if (entry == replica.stable.end() || logged == replica.log.end() ||
         entry->second != logged->second) {
-      verdict_.safety("gate", place(node, group, message.index) +
-                                  ": acknowledged to the leader before the disk had it");
+      const LogIndex stable = replica.stable.empty() ? LogIndex() : replica.stable.rbegin()->first;
+      verdict_.safety(
+          "gate",
+          fmt::format("{}: acknowledged to the leader of term {} before the disk had it "
+                      "(the entry is of term {}, the disk has the log up to {})",
+                      place(node, group, message.index), message.term.value(),
+                      logged == replica.log.end() ? 0 : logged->second.value(), stable.value()));
     }
   }
 }
@@ -294,12 +300,28 @@ void RaftChecker::appended(NodeId node, GroupId group, std::span<const raft::Ent
     // After a crash either the old or the new record may be at this place.
     replica.stable.erase(replica.stable.lower_bound(entry.index), replica.stable.end());
   }
+  if (entries.empty()) return;
+  for (PendingAppend& earlier : replica.pending)
+    earlier.intact = std::min(earlier.intact, entries.front().index - 1);
+  replica.pending.push_back({entries.back().index, entries.back().term, entries.back().index});
 }
 
 void RaftChecker::durable(NodeId node, GroupId group, LogIndex index, Term term) {
   Replica& replica = groups_[group].replicas[node];
-  const auto entry = replica.log.find(index);
-  if (entry == replica.log.end() || entry->second != term) return;  // replaced since
+  LogIndex intact;
+  const auto append = std::ranges::find_if(replica.pending, [&](const PendingAppend& each) {
+    return each.last == index && each.term == term;
+  });
+  if (append != replica.pending.end()) {
+    intact = append->intact;
+    replica.pending.erase(replica.pending.begin(), std::next(append));
+  }
+  if (const auto entry = replica.log.find(index);
+      entry == replica.log.end() || entry->second != term) {
+    // Its end was replaced since. The entries before that place are durable all the same.
+    if (!replica.log.contains(intact) || replica.stable.contains(intact)) return;
+    index = intact;
+  }
   verdict_.evaluated("durability");
   if (!on_platter_(node, group, index)) {
     verdict_.safety("durability",
@@ -458,6 +480,7 @@ void RaftChecker::installed(NodeId node, GroupId id, LogIndex index, Term term) 
   }
   const auto own = replica.log.find(index);
   if (own == replica.log.end() || own->second != term) {
+    replica.pending.clear();
     replica.log.clear();
     replica.stable.clear();
   }

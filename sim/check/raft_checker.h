@@ -153,7 +153,13 @@ class RaftChecker {
   void read_served(NodeId node, GroupId group, LogIndex read_index, LogIndex applied);
 
  private:
+  struct PendingAppend {
+    LogIndex last;
+    Term term;        // of `last`
+    LogIndex intact;  // up to here no later append has replaced its entries
+  };
   struct Replica {
+    std::vector<PendingAppend> pending;
     std::map<LogIndex, Term> log;     // as passed to the WAL
     std::map<LogIndex, Term> stable;  // certainly on the platter
     std::map<LogIndex, Term> lost;    // was on the platter before the disk was damaged

@@ -104,6 +104,17 @@ TEST_F(RaftCheckerTest, AnAcknowledgementBeforeTheDiskHasTheEntry) {
   EXPECT_EQ(verdict(), "gate");
 }
 
+TEST_F(RaftCheckerTest, AnAppendWhoseEndWasReplacedMakesOnlyItsBeginningDurable) {
+  const std::vector<raft::Entry> both{entry(1, 1), entry(1, 2)};
+  checker.appended(kB, kWatched, both);
+  append(kB, 2, 2, false);
+  checker.durable(kB, kWatched, LogIndex(2), Term(1));
+  checker.sending(kB, kWatched, message(raft::MessageType::kAppendReply, kB, kA, 2, 1));
+  EXPECT_EQ(verdict(), "fine");
+  checker.sending(kB, kWatched, message(raft::MessageType::kAppendReply, kB, kA, 2, 2));
+  EXPECT_EQ(verdict(), "gate");
+}
+
 TEST_F(RaftCheckerTest, AnAcknowledgementOfAnEntryThatWasReplacedOnlyInMemory) {
   append(kB, 1, 1, true);
   append(kB, 2, 1, false);
