@@ -94,9 +94,11 @@ class Play {
       return 2 * static_cast<size_t>(lost) > half.size();
     };
     const auto end = [this](NodeId id) { return end_of(cluster_.node(id).disk.log); };
-    const Membership& members =
-        cluster_.node(std::ranges::max(cluster_.ids(), {}, end)).raft->members();
+    const NodeId newest = std::ranges::max(cluster_.ids(), {}, end);
+    const Membership& members = cluster_.node(newest).raft->members();
     if (!is_lost(members.voters) && !is_lost(members.outgoing)) return;
+    // Without any copy a node does not accept the loss: it restarts the shard in a higher term.
+    if (end(newest) == LogEnd()) throw PermittedLoss();
     for (const NodeId id : cluster_.ids())
       command("accept-loss " + id.to_string());
   }
