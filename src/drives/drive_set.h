@@ -127,6 +127,7 @@ class DriveSet {
   using CheckFiles = std::function<Result<std::vector<FileId>>(DriveQueue& drive)>;
   // Begins to use an empty directory, or uses a failed or draining drive again. With `adopt`, it
   // also takes over a directory with the body files of another node. Yields.
+  // kUnavailable, here and from remove(): the change may be in effect, but is not durable yet.
   Status add(const std::string& path, const CheckFiles& adopt = {});
   // `name`: a path, or an id in hex. kNotFound.
   Result<DrivePtr> find(std::string_view name) const;
@@ -146,6 +147,7 @@ class DriveSet {
   Result<Accept> read_table();
   Status write_table();
   void record();
+  Status check_recorded() const;
   Result<Mounted> mount(const std::string& path);
   Status attach(const std::string& path, Accept accept, const CheckFiles& adopt = {});
   Status label(Mounted& mounted, const std::string& path);

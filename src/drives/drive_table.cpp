@@ -153,6 +153,15 @@ void DriveSet::record() {
                       {{"why", written.message()}});
 }
 
+// The change stays in effect, because a new drive may be what frees the system drive.
+Status DriveSet::check_recorded() const {
+  if (!table_outdated_) return {};
+  return {
+      Code::kUnavailable,
+      "the change is in effect, but a restart would undo it, because the table of drives cannot "
+      "be written: free space in the data directory, and run the command again"};
+}
+
 Result<DriveSet::Mounted> DriveSet::mount(const std::string& path) {
   DRUMLIN_ASSIGN(auto drive, runtime_.disk().drive(path));
   const auto queue = std::make_shared<DriveQueue>(runtime_, std::move(drive), /*releases=*/true);
@@ -295,14 +304,15 @@ Status DriveSet::add(const std::string& given, const CheckFiles& adopt) {
       drives_, [&](const DrivePtr& drive) { return drive->path == path && drive->usable(); });
   if (in_use == drives_.end()) {
     const Status attached = attach(path, Accept::kEmpty, adopt);
-    if (attached.ok() || attached.is(Code::kUnavailable)) return attached;
+    if (attached.ok()) return check_recorded();
+    if (attached.is(Code::kUnavailable)) return attached;
     return refusal(attached.message() +
                    (attached.is(Code::kNotFound) ? ": create or mount it" : ""));
   }
   (*in_use)->recorded = TableRow::State::kActive;
   changed();
   record();
-  return {};
+  return check_recorded();
 }
 
 Result<DrivePtr> DriveSet::find(std::string_view name) const {
@@ -325,14 +335,14 @@ Status DriveSet::remove(std::string_view name, bool force) {
   DRUMLIN_ASSIGN(const DrivePtr drive, find(name));
   if (drive->state() == State::kStalled && !force)
     return refusal(drive->path + " does not respond: wait, or give its files up with --force");
-  if (drive->usable() && !force) {
-    drive->recorded = TableRow::State::kDraining;
-    changed();
-    record();
-  } else {
+  if (!drive->usable() || force) {
     forget(drive);
+    return {};
   }
-  return {};
+  drive->recorded = TableRow::State::kDraining;
+  changed();
+  record();
+  return check_recorded();
 }
 
 void DriveSet::emptied(const DrivePtr& drive) {

@@ -264,6 +264,19 @@ TEST_F(DriveSetTest, OnlyEmptyDirectoriesAreAdded) {
   });
 }
 
+TEST_F(DriveSetTest, AChangeThatARestartWouldUndoIsNotConfirmed) {
+  run({"/a"}, [&] {
+    device("/b");
+    device("").is_full = true;
+    EXPECT_EQ(set->add("/b").code(), Code::kUnavailable);
+    EXPECT_EQ(set->add("/b").code(), Code::kUnavailable);
+    EXPECT_EQ(set->remove("/b", false).code(), Code::kUnavailable);
+    device("").is_full = false;
+    EXPECT_TRUE(set->add("/b").ok());
+  });
+  run({"/a"}, [&] { EXPECT_EQ(state_of("/b"), "active"); });
+}
+
 TEST_F(DriveSetTest, ADamagedTableLosesNoDrive) {
   run(both, [&] { store_bodies(1, 21); });
   (*device("").memory.files.at(std::string(kTableFile)))[20] ^= 1;

@@ -22,6 +22,7 @@ namespace drumlin::drives::test {
 class Device final : public BlockingDisk {
  public:
   Result<std::unique_ptr<BlockingFile>> open(std::string_view path, OpenMode mode) override {
+    if (is_full) return Status(Code::kNoSpace, "disk full");
     return memory.open(path, mode);
   }
   Status rename(std::string_view from, std::string_view to) override {
@@ -54,7 +55,8 @@ class Device final : public BlockingDisk {
   Instant stalled_until{};
   std::optional<std::string> unlistable;  // a directory
   Duration time_to_list{};
-  bool listed = false;  // by the present job
+  bool is_full = false;  // no file can be opened
+  bool listed = false;   // by the present job
 };
 
 class Machine final : public Disk {
