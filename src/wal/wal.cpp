@@ -329,6 +329,8 @@ Status Wal::State::write_at_end(const BatchPlan& plan, Lsn lsn, bool then_sync) 
 template <typename Attempt>
 auto Wal::State::until_it_fits(const Attempt& attempt) -> decltype(attempt()) {
   for (;;) {
+    // An attempt that began before close() may have missed the room that was made since.
+    const bool is_last = closing;
     auto done_now = attempt();
     if (!done_now.is(Code::kNoSpace) || !running) {
       full = false;
@@ -336,8 +338,8 @@ auto Wal::State::until_it_fits(const Attempt& attempt) -> decltype(attempt()) {
     }
     runtime.probe("wal.out_of_space");
     full = true;
-    if (gives_up()) return done_now;
-    (void)room.wait(after(runtime.clock(), kFullPause));
+    if (is_last || abandoned) return done_now;
+    if (!closing) (void)room.wait(after(runtime.clock(), kFullPause));
   }
 }
 
