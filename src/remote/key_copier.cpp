@@ -311,9 +311,7 @@ Status KeyCopier::uncover(const std::string& key) {
 // A former primary may have copied versions that this site never got.
 Status KeyCopier::check_top(const Task& task, bool may_be_misordered) {
   const std::string& key = task.key;
-  const shard::ReplicationRule* const rule = find_or_null(rules_.rules, [&](const auto& each) {
-    return each.enabled && each.remote == remote_ && key.starts_with(each.prefix);
-  });
+  const shard::ReplicationRule* const rule = rules_.deciding_rule(remote_, key);
   if (rule == nullptr) return {};
   Remedies remedies;
   // Other objects without a version here have expired here, or are another writer's.

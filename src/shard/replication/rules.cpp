@@ -50,17 +50,24 @@ Result<Replication> Replication::of(const BucketRecord& bucket) {
   return decode(bucket.setting(kReplicationItem));
 }
 
+const ReplicationRule* Replication::deciding_rule(std::string_view remote, std::string_view key,
+                                                  const Pairs* tags) const {
+  const auto has_tag = [&](const auto& tag) { return tags == nullptr || contains(*tags, tag); };
+  const ReplicationRule* best = nullptr;
+  for (const ReplicationRule& rule : rules) {
+    const bool matches = rule.enabled && rule.remote == remote && key.starts_with(rule.prefix) &&
+                         std::ranges::all_of(rule.tags, has_tag);
+    if (matches && (best == nullptr || rule.priority > best->priority)) best = &rule;
+  }
+  return best;
+}
+
 const ReplicationRule* Replication::rule_for(std::string_view remote, std::string_view key,
                                              const ObjectRecord& version, bool marker) const {
   const CopyReceipt* const receipt = receipt_for(version, remote);
   if (is_replica(version.attributes) || (receipt != nullptr && receipt->skipped)) return nullptr;
-  const auto has_tag = [&](const auto& tag) { return contains(version.attributes.tags, tag); };
-  const ReplicationRule* best = nullptr;
-  for (const ReplicationRule& rule : rules) {
-    const bool matches = rule.enabled && rule.remote == remote && key.starts_with(rule.prefix) &&
-                         (marker || std::ranges::all_of(rule.tags, has_tag));
-    if (matches && (best == nullptr || rule.priority > best->priority)) best = &rule;
-  }
+  const ReplicationRule* const best =
+      deciding_rule(remote, key, marker ? nullptr : &version.attributes.tags);
   if (best == nullptr || (marker && !best->markers)) return nullptr;
   if (best->without_kms && uses_kms(version.attributes)) return nullptr;
   return receipt != nullptr || best->existing ? best : nullptr;

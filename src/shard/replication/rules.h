@@ -51,6 +51,10 @@ struct Replication {
   static Result<Replication> of(const BucketRecord& bucket);
   static Result<Replication> decode(std::string_view item);
 
+  // Of the enabled rules of the remote that match, the one with the highest priority; or null.
+  // Without `tags`, as for a delete marker, only the key must match.
+  const ReplicationRule* deciding_rule(std::string_view remote, std::string_view key,
+                                       const Pairs* tags = nullptr) const;
   // The rule by which the remote gets the version; null: it does not.
   const ReplicationRule* rule_for(std::string_view remote, std::string_view key,
                                   const ObjectRecord& version, bool marker) const;

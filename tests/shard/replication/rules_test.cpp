@@ -42,6 +42,7 @@ TEST_F(ReplicationRulesTest, TheHighestEnabledRuleOfTheRemoteAndPrefixDecides) {
   add().priority = 1;
   add("other").priority = 3;
   EXPECT_EQ(rule("logs/a"), &high);
+  EXPECT_EQ(replication.deciding_rule("far", "logs/a"), &high);
   replication.rules[2].enabled = false;
   EXPECT_EQ(rule("logs"), &low);
   low.enabled = false;
