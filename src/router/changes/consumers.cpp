@@ -42,8 +42,10 @@ shard::AckFeed ack_of(const shard::BucketRecord& bucket, const std::string& cons
 void add_scan(const shard::BucketRecord& bucket, const shard::Scan& scan,
               store::ConsumerState& state) {
   const std::string remote = state.name.substr(shard::kReplicationConsumer.size());
-  if (scan.after || scan.reason == 0) ++state.scanning;
-  if (scan.resync != bucket.setting(std::string(shard::kResyncItem) + remote)) ++state.resyncing;
+  const bool resyncs = scan.resync != bucket.setting(std::string(shard::kResyncItem) + remote);
+  // The scan of a resync begins only with the next delivery.
+  if (scan.after || scan.reason == 0 || resyncs) ++state.scanning;
+  if (resyncs) ++state.resyncing;
   state.scan_ended = std::max(state.scan_ended, scan.ended);
   state.failed += scan.failed;
   if (state.failure.empty()) state.failure = scan.failure;
