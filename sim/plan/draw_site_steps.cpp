@@ -77,6 +77,9 @@ class SiteStepDrawer {
   void drills() {
     const bool has_standby = !plan_.standby.empty();
     const bool has_remotes = plan_.remotes != 0;
+    Rng of_remotes = Rng(plan_.seed).stream("drills of remotes");
+    if (has_remotes && of_remotes.chance(1, 3)) out_.emplace_back("drill lose_copies");
+    if (has_remotes && of_remotes.chance(1, 3)) out_.emplace_back("drill damage_tier");
     if (has_standby && rng_.chance(1, 2)) out_.emplace_back("drill rot");
     if (has_standby && has_remotes && rng_.chance(1, 2)) out_.emplace_back("drill remove_tier");
     if (has_standby && rng_.chance(has_remotes ? 3 : 1, 4))

@@ -39,6 +39,11 @@ uint32_t round_steps(const Plan& plan) {
   return plan.operator_steps * 3 / 2;
 }
 
+bool round_has_backups(const Plan& plan) {
+  return round_kind(plan) == RoundKind::kVersions &&
+         Rng(plan.seed).stream("round backups").chance(2, 3);
+}
+
 bool round_owns_users(const Plan& plan) {
   return plan.users == 0 && can_own_users(plan);
 }

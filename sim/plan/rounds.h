@@ -23,6 +23,8 @@ bool has_rounds(const Plan& plan);
 RoundKind round_kind(const Plan& plan);
 // The number of that client's steps.
 uint32_t round_steps(const Plan& plan);
+// Whether the bucket of a round of versions is backed up, pruned and restored.
+bool round_has_backups(const Plan& plan);
 // Whether no other client has users. Then nodes run with auth.strict, and users can be restored.
 bool round_owns_users(const Plan& plan);
 

@@ -57,6 +57,8 @@ enum class SiteDrill : uint8_t {
   kFork,          // fork: a detached standby takes writes, and leaves the remotes alone
   kAbandon,       // abandon: a former primary is fenced although its successor has detached
   kDeleteBucket,  // delete_bucket: permanent deletes still reach a destination that was away
+  kLoseCopies,    // lose_copies: a resync brings back what the destination has lost
+  kDamageTier,    // damage_tier: damaged objects of the tier are never served, and can be put back
 };
 
 struct SiteStep {

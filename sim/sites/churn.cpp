@@ -60,8 +60,10 @@ class Changes {
     // Several in a row are of one cut.
     for (uint64_t left = rng_.log_uniform(1, 4); left > 0; --left) {
       const std::string content = random_content(rng_);
-      const auto color = one_header("x-amz-meta-color", std::to_string(rng_.below(4)));
-      if (ask("PUT", object, content, color).says("NoSuchBucket"))
+      auto headers = one_header("x-amz-meta-color", std::to_string(rng_.below(4)));
+      // An id passes from a deleted version to a new one, perhaps within one cut.
+      if (rng_.chance(1, 8)) headers.append("x-amz-drumlin-source-version-id", "imported");
+      if (ask("PUT", object, content, headers).says("NoSuchBucket"))
         ask("PUT", object.substr(0, object.rfind('/')));
     }
   }
@@ -150,6 +152,7 @@ class Changes {
   }
   void change_user() {
     const std::string name = fmt::format("u{}", rng_.below(3));
+    if (rng_.chance(1, 2)) return change_rights(name);
     const uint64_t kind = rng_.below(6);
     if (kind < 2) ask("POST", "/v1/users", fmt::format(R"({{"name":"{}"}})", name));
     if (kind == 2) ask("POST", "/v1/users/" + name + "/keys", "{}");
@@ -177,6 +180,21 @@ class Changes {
   }
 
  private:
+  void change_rights(const std::string& user) {
+    const std::string_view method = rng_.chance(2, 3) ? "PUT" : "DELETE";
+    const uint64_t kind = rng_.below(7);
+    if (kind == 0) ask("POST", "/v1/groups", R"({"name":"g"})");
+    if (kind == 1) ask("POST", rng_.chance(1, 2) ? "/v1/groups/g/disable" : "/v1/groups/g/enable");
+    if (kind == 2) ask(method, "/v1/groups/g/members/" + user);
+    if (kind == 3) ask(method, "/v1/groups/g/policies/p");
+    if (kind == 4) ask(method, "/v1/users/" + user + "/policies/p");
+    if (kind == 5) ask("DELETE", rng_.chance(1, 2) ? "/v1/groups/g" : "/v1/policies/p");
+    if (kind < 6) return;
+    ask("PUT", "/v1/policies/p",
+        fmt::format(R"({{"Version":"2012-10-17","Statement":[{{"Effect":"Allow",)"
+                    R"("Action":"s3:GetObject","Resource":"arn:aws:s3:::churn{}/*"}}]}})",
+                    rng_.below(kChurnBuckets)));
+  }
   SiteClient::Answer ask(std::string_view method, const std::string& target,
                          std::string_view body = {}, const http::Headers& headers = {}) {
     return client_.ask(site_, method, target, body, headers);
@@ -299,7 +317,7 @@ std::vector<std::string> describe_site(SiteClient& client, uint32_t site) {
   for (const std::string& name : names_in(add("/v1/kv"), "namespaces")) {
     if (name != kMarksNamespace) add(fmt::format("/v1/kv/{}?values=true", name));
   }
-  for (const char* target : {"/v1/users", "/v1/policies", "/v1/tenants"})
+  for (const char* target : {"/v1/users", "/v1/groups", "/v1/policies", "/v1/tenants"})
     add(target);
   return out;
 }

@@ -63,8 +63,10 @@ SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view 
   if (was_running && !target.starts_with("/v1/site"))
     pair_.count(response.ok() ? response->head.status : 0);
   if (!response.ok()) return {};
-  check_internal_error(pair_.cluster(place.site), response->head.status, response->head.headers,
-                       response->body);
+  if (!expects_damage) {
+    check_internal_error(pair_.cluster(place.site), response->head.status, response->head.headers,
+                         response->body);
+  }
   // Such an answer is judged as that of a primary: it has all that this site has acknowledged.
   const auto moment = parse_rfc3339(response->head.headers.get("x-drumlin-as-of"));
   const bool is_fenced = moment && pair_.was_fenced_at(place.site, *moment);

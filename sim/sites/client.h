@@ -64,6 +64,7 @@ class SiteClient {
   Runtime& runtime() const { return runtime_; }
 
   Rng rng;
+  bool expects_damage = false;  // of a tier, so that an internal error is no violation
 
  private:
   SitePair& pair_;

@@ -9,6 +9,7 @@
 #include "base/text/utc.h"
 #include "node/parts.h"
 #include "router/site_gate.h"
+#include "sim/plan/rounds.h"
 
 namespace drumlin::sim {
 namespace {
@@ -217,7 +218,7 @@ void SitePair::each_replica_at(std::string_view ip, const Visitor& visit) const 
 
 std::string SitePair::untidy() const {
   // Backups hold bodies until their next run.
-  const bool has_backups = plan_.ledger_steps + plan_.appenders > 0;
+  const bool has_backups = plan_.ledger_steps + plan_.appenders > 0 || round_has_backups(plan_);
   for (uint32_t site = 0; site < sites(); ++site) {
     std::string why;
     const bool has_all = each_shard(site, [&](const kv::View& view, const shard::Keys& keys) {

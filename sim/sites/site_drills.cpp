@@ -23,6 +23,12 @@ void SiteDrills::run(SiteClient& client, SiteDrill drill) {
     if (remotes_ != nullptr && pair_.plan().gaps == 0) remotes_->delete_bucket(client);
     return;
   }
+  if (drill == SiteDrill::kLoseCopies || drill == SiteDrill::kDamageTier) {
+    if (remotes_ == nullptr) return;
+    activity_ = drill == SiteDrill::kLoseCopies ? "resyncs" : "reads from the tier";
+    drill == SiteDrill::kLoseCopies ? remotes_->lose_copies(client) : remotes_->damage_tier(client);
+    return;
+  }
   if (!paired_) return;
   if (drill == SiteDrill::kRot) return damage_one_site(client);
   if (drill == SiteDrill::kRemoveTier) return remove_tier(client);

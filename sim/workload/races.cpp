@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -84,6 +85,7 @@ void RaceWorkload::play(Client& client) {
   versioned_ = client.rng.chance(3, 4);
   while (!stopped_ && !open(client))
     (void)client.runtime.sleep_for(200ms);
+  if (plan_.kv != KvEngine::kMemory) spawn([this](Client& own) { play_with_large_bodies(own); });
   for (uint32_t i = 0; i < plan_.races && !stopped_; ++i) {
     const std::string from = fmt::format("/races/from-{}", i);
     const std::string to = fmt::format("/races/to-{}", i);
@@ -93,7 +95,7 @@ void RaceWorkload::play(Client& client) {
     if (roll == 4 || roll == 5) race_with_copy(client, from);
     if (roll == 6) rename_onto_marker(client, from, to);
     for (size_t at = checked; at < kept_.size() && !stopped_; ++at)
-      check(client, kept_[at]);
+      check(client, Kept(kept_[at]));  // a copy, as the other client adds to them
     (void)client.runtime.sleep_for(think_time(client.rng) * 3);
   }
 }
@@ -158,6 +160,95 @@ void RaceWorkload::rename_onto_marker(Client& client, const std::string& from,
   if (put_in_race(client, from, "old", headers)) rename(client, from, to, /*is_taken=*/false);
 }
 
+void RaceWorkload::play_with_large_bodies(Client& client) {
+  for (uint32_t i = 0; i < plan_.races / 2 && !stopped_; ++i) {
+    if (plan_.inline_bytes < kLargestRacedCopy && client.rng.chance(1, 4)) {
+      race_with_deletion(client, fmt::format("/races-{}", i));
+    } else {
+      race_with_completion(client, fmt::format("/races/parts-{}", i));
+    }
+    (void)client.runtime.sleep_for(think_time(client.rng) * 3);
+  }
+}
+
+std::pair<S3Answer, S3Answer> RaceWorkload::ask_both(Client& client, const Ask& first,
+                                                     const Ask& second, Duration spread) {
+  const auto answer = std::make_shared<std::optional<S3Answer>>();
+  spawn([second, spread, answer](Client& rival) {
+    (void)rival.runtime.sleep_for(rival.rng.duration_between(Duration(0), spread));
+    *answer = second(rival);
+  });
+  (void)client.runtime.sleep_for(client.rng.duration_between(Duration(0), spread));
+  S3Answer own = first(client);
+  while (!answer->has_value())
+    (void)client.runtime.sleep_for(20ms);
+  return {std::move(own), answer->value_or(S3Answer())};
+}
+
+void RaceWorkload::race_with_completion(Client& client, const std::string& path) {
+  const auto ids = xml_elements(ask_in_race(client, "POST", path + "?uploads").body, "UploadId");
+  if (ids.empty()) return;
+  const std::string upload = fmt::format("{}?uploadId={}", path, ids.front());
+  const auto send_part = [upload](Client& own, std::string_view bytes) {
+    return ask_in_race(own, "PUT", upload + "&partNumber=1", bytes);
+  };
+  const auto complete = [upload](Client& own, const S3Answer& part) {
+    const std::string list = fmt::format(
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{}</ETag></Part>"
+        "</CompleteMultipartUpload>",
+        part.headers.get("ETag"));
+    own.choose_node();
+    return own.retry_until_answered(
+        [&](const Endpoint& node) { return own.s3.post(node, upload, list); });
+  };
+  const S3Answer part = send_part(client, "old");
+  if (!client.expect("race", part, {200})) return;
+  enum Rival : uint8_t { kNewPart, kAbort, kCompletion };
+  const auto rival = static_cast<Rival>(client.rng.below(3));
+  const Ask completion = [=](Client& own) { return complete(own, part); };
+  const std::array<Ask, 3> rivals = {
+      [=](Client& own) { return send_part(own, "new"); },
+      [=](Client& own) { return ask_in_race(own, "DELETE", upload); }, completion};
+  // A part takes about two round trips more than a completion.
+  const auto [completed, other] =
+      ask_both(client, completion, rivals.at(rival), client.rng.chance(1, 2) ? 3ms : 20ms);
+  client.expect("race", completed, {200, 400, 404});
+  client.expect("race", other, {rival == kAbort ? 204 : 200, 404});
+  if (rival == kCompletion ? completed.status == 404 && other.status == 404
+                           : completed.ok() && other.ok()) {
+    return cluster_.verdict().safety(
+        "race", fmt::format("the completion of {} got {}, and its rival {} got {}", path,
+                            completed.status, static_cast<int>(rival), other.status));
+  }
+  if (completed.ok() || (rival == kCompletion && other.ok())) {
+    keep(client, {{path}, "old"});
+  } else if (rival == kNewPart && other.ok() &&
+             client.expect("race", complete(client, other), {200})) {
+    keep(client, {{path}, "new"});
+  }
+}
+
+// The new bucket may have the key in the same shard, where the draft of the PUT is still open.
+void RaceWorkload::race_with_deletion(Client& client, const std::string& bucket) {
+  if (!client.expect("race", ask_in_race(client, "PUT", bucket), {200, 409})) return;
+  const std::string bytes(kLargestRacedCopy, 's');
+  const Ask recreate = [bucket](Client& own) {
+    const S3Answer deleted = ask_in_race(own, "DELETE", bucket);
+    return deleted.ok() ? ask_in_race(own, "PUT", bucket) : deleted;
+  };
+  const Ask put_slowly = [bucket, bytes](Client& own) {
+    own.s3.slow = true;
+    return ask_in_race(own, "PUT", bucket + "/slow", bytes);
+  };
+  const S3Answer put = ask_both(client, recreate, put_slowly, 50ms).second;
+  if (client.expect("race", put, {200, 404}) && put.ok()) keep(client, {{bucket + "/slow"}, bytes});
+}
+
+void RaceWorkload::keep(Client& client, const Kept& kept) {
+  kept_.push_back(kept);
+  if (!stopped_) check(client, kept);
+}
+
 bool RaceWorkload::check(Client& client, const Kept& kept) {
   for (const std::string& path : kept.paths) {
     const S3Answer got = ask_in_race(client, "GET", path);
@@ -165,7 +256,7 @@ bool RaceWorkload::check(Client& client, const Kept& kept) {
     cluster_.verdict().evaluated("race");
     if (got.ok() && got.body == kept.bytes) return true;
   }
-  cluster_.verdict().safety("race", fmt::format("the acknowledged content \"{}\" is not in {}",
+  cluster_.verdict().safety("race", fmt::format("the acknowledged content \"{:.20}\" is not in {}",
                                                 kept.bytes, fmt::join(kept.paths, " or ")));
   return true;
 }

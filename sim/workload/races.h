@@ -1,12 +1,17 @@
 // RaceWorkload: Plan::races times, a PUT races with renames of its key or with copies of the key
 // onto itself, or an old object is renamed onto a deleted key under a lifecycle rule.
 //
-// "race": the bytes of an acknowledged PUT are lost. Each race has new keys, and is abandoned if a
-// write that prepares it has no answer. The checks hold whenever a rename or a copy takes effect.
+// Another client lets the completion of an upload race with a new part, an abort or a second
+// completion, and a slow PUT with the deletion of its bucket.
+//
+// "race": both of two requests that exclude each other succeed, or the bytes of an acknowledged PUT
+// are lost. Each race has new keys, and is abandoned if a write that prepares it has no answer. The
+// checks hold whenever a rename or a copy takes effect.
 #pragma once
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/workload/persistent_client.h"
@@ -39,6 +44,14 @@ class RaceWorkload final : public Workload {
   void race_with_rename(Client& client, const std::string& from, const std::string& to);
   void race_with_copy(Client& client, const std::string& path);
   void rename_onto_marker(Client& client, const std::string& from, const std::string& to);
+  void play_with_large_bodies(Client& client);
+  void race_with_completion(Client& client, const std::string& path);
+  void race_with_deletion(Client& client, const std::string& bucket);
+  // Begins both at about the same time, each as a client of its own, and returns their answers.
+  using Ask = std::function<S3Answer(Client&)>;
+  std::pair<S3Answer, S3Answer> ask_both(Client& client, const Ask& first, const Ask& second,
+                                         Duration spread);
+  void keep(Client& client, const Kept& kept);
   // False if a read had no answer.
   bool check(Client& client, const Kept& kept);
 

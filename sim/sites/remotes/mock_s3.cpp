@@ -18,9 +18,34 @@ std::string version_line(const MockS3::Version& version) {
   return version.id.empty() ? "" : fmt::format("x-amz-version-id: {}\r\n", version.id);
 }
 
+MockS3::Lock lock_in(const http::Headers& headers) {
+  return {headers.get(transfer::kLegalHold) == "ON", std::string(headers.get(transfer::kLockDate))};
+}
+
+std::string lock_lines(const MockS3::Lock& lock) {
+  std::string out = lock.holds ? fmt::format("{}: ON\r\n", transfer::kLegalHold) : "";
+  if (lock.until.empty()) return out;
+  return fmt::format("{}{}: GOVERNANCE\r\n{}: {}\r\n", out, transfer::kLockMode,
+                     transfer::kLockDate, lock.until);
+}
+
+MockS3::Reply change_lock(const MockS3::Request& request, MockS3::Lock& lock) {
+  const XmlElement document = parse_xml(request.body).value();
+  if (request.query.contains("legal-hold")) {
+    lock.holds = document.get("Status") == "ON";
+    return {};
+  }
+  const std::string until = document.get("RetainUntilDate");
+  if (until < lock.until && !request.headers.has("x-amz-bypass-governance-retention"))
+    return MockS3::Reply::error(403, "AccessDenied");
+  lock.until = until;
+  return {};
+}
+
 MockS3::Reply read_version(const MockS3::Request& request, const MockS3::Version& version) {
   MockS3::Reply out{200, version.bytes,
-                    fmt::format("ETag: \"{}\"\r\n{}", version.etag, version_line(version))};
+                    fmt::format("ETag: \"{}\"\r\n{}{}", version.etag, version_line(version),
+                                lock_lines(version.lock))};
   if (!request.headers.has("Range")) return out;
   const auto [first, last] = cut(cut(request.headers.get("Range"), '=').second, '-');
   const uint64_t begin = parse_unsigned(first).value();
@@ -137,7 +162,7 @@ MockS3::Reply MockS3::change_upload(Bucket& bucket, const Request& request) {
   }
   const Upload upload = std::move(uploads_.extract(found).mapped());
   if (request.method == "DELETE") return {204};
-  Version whole{{}, {}, {}, upload.tags};
+  Version whole{{}, {}, {}, upload.tags, {}, upload.lock};
   std::string digests;
   for (const auto& [number, bytes] : upload.parts) {
     whole.bytes += bytes;
@@ -170,13 +195,16 @@ MockS3::Reply MockS3::apply_to_object(Bucket& bucket, const Request& request) {
   if (request.method == "DELETE") return remove(bucket, request);
   if (request.method == "POST") {
     const std::string id = fmt::format("u{}", ++names_);
-    uploads_[id] = {request.bucket, request.key, tags};
+    uploads_[id] = {request.bucket, request.key, tags, lock_in(request.headers)};
     return {200, xml_element("InitiateMultipartUploadResult", xml_text("UploadId", id))};
   }
   const bool of_tags = request.query.contains("tagging");
-  if (request.method == "PUT" && !of_tags) {
+  const bool of_lock = request.query.contains("legal-hold") || request.query.contains("retention");
+  if (request.method == "PUT" && !of_tags && !of_lock) {
     const std::string checksum(request.headers.get(kSha256Header));
-    return add(bucket, request.key, {{}, request.body, hex(md5(request.body)), tags, checksum});
+    return add(
+        bucket, request.key,
+        {{}, request.body, hex(md5(request.body)), tags, checksum, lock_in(request.headers)});
   }
   const auto history = bucket.find(request.key);
   if (history == bucket.end()) return Reply::error(404, "NoSuchKey");
@@ -188,6 +216,7 @@ MockS3::Reply MockS3::apply_to_object(Bucket& bucket, const Request& request) {
   if (version == nullptr) return Reply::error(404, "NoSuchVersion");
   if (version->etag.empty())
     return by_id ? Reply::error(405, "MethodNotAllowed") : Reply::error(404, "NoSuchKey");
+  if (of_lock) return change_lock(request, version->lock);
   if (!of_tags) return read_version(request, *version);
   if (request.method == "GET") return {200, transfer::tagging_document(version->tags)};
   version->tags = transfer::parse_tagging(request.body).value();

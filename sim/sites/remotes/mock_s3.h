@@ -37,13 +37,20 @@ class MockS3 {
 
     static Reply error(int status, std::string_view code);
   };
+  // It is stored, but refuses no delete, as for keys that may bypass it.
+  struct Lock {
+    bool holds = false;
+    std::string until = {};  // of a retention in the mode GOVERNANCE; empty: none
+    bool operator==(const Lock&) const = default;
+  };
   struct Version {
     std::string id;  // empty without versions
     std::string bytes;
     std::string etag;  // empty: a delete marker
     std::string tags = {};
     std::string sha256 = {};  // if its PUT had one
-    Instant written = {};     // only in `copies`
+    Lock lock = {};
+    Instant written = {};  // only in `copies`
   };
   using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
 
@@ -66,6 +73,7 @@ class MockS3 {
     std::string bucket;
     std::string key;
     std::string tags;
+    Lock lock;
     std::map<uint64_t, std::string> parts = {};
   };
   S3Versions versions_of(const Bucket& bucket) const {

@@ -66,10 +66,10 @@ MockS3::Reply RemoteServers::apply_s3(const MockS3::Request& request) {
   const auto copies = s3.copies.find(request.key);
   if (copies != s3.copies.end() && copies->second.back().id == fmt::format("v{}", versions + 1))
     copies->second.back().written = world_.now();
-  if (request.bucket == kCopiesBucket && request.method != "GET" && request.method != "HEAD") {
-    on_copy_change(fmt::format("the destination answers {} {} {} of {} bytes with {} {:?}",
-                               request.method, request.key, request.query, request.body.size(),
-                               reply.status, reply.headers));
+  if (request.method != "GET" && request.method != "HEAD") {
+    on_change(fmt::format("the bucket {} answers {} {} {} of {} bytes with {} {:?}", request.bucket,
+                          request.method, request.key, request.query, request.body.size(),
+                          reply.status, reply.headers));
   }
   return reply;
 }
@@ -133,10 +133,12 @@ Status RemoteServers::serve_s3(Stream& stream) {
     if (s3.habits.drops_idle && world_.now() - idle_since > kDroppedAfter)
       return read_request(reader, head).status();  // until the client gives up
     auto request = MockS3::Request::of(head, std::move(body));
-    if (request.method == "DELETE" && request.bucket == kTierBucket &&
-        !request.query.contains("uploadId"))
-      on_tier_delete(stream.peer(), request.key);
+    const bool deletes_in_tier = request.method == "DELETE" && request.bucket == kTierBucket &&
+                                 !request.query.contains("uploadId");
+    if (deletes_in_tier) on_tier_delete(stream.peer(), request.key);
+    const Instant arrived = world_.now();
     DRUMLIN_TRY(before_request());
+    if (deletes_in_tier && world_.now() > arrived) late_tier_deletes.insert(request.key);
     const MockS3::Reply reply = answer_s3(std::move(request));
     if (strikes(Fault::kLossy, 6)) return {};
     const std::string length =

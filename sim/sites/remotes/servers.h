@@ -1,5 +1,5 @@
 // RemoteServers: models of an S3 server, of two brokers of Kafka and of a NATS server, on one host.
-// No fault of theirs destroys what they have accepted.
+// Only drills destroy what they have accepted.
 #pragma once
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,8 +45,9 @@ class RemoteServers {
   MockS3 distant;
   Broker kafka;
   Broker nats;
-  // Called for each change of the copies, as a line for the log.
-  std::function<void(std::string_view)> on_copy_change;
+  std::set<std::string> late_tier_deletes;  // the names whose DELETE a fault has delayed
+  // Called for each change of a bucket, as a line for the log.
+  std::function<void(std::string_view)> on_change;
   // Called when the request to delete an object of the tier arrives.
   std::function<void(const Endpoint& from, const std::string& name)> on_tier_delete;
 

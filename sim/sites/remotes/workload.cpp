@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json.hpp>
 
 #include "base/hash/digest.h"
 #include "base/search.h"
-#include "base/text/text.h"
 #include "shard/consumers/types.h"
 #include "shard/read_value.h"
+#include "sim/sites/remotes/objects.h"
 #include "sim/sites/remotes/tier_rows.h"
 #include "transfer/attributes.h"
 #include "xml/element.h"
@@ -17,61 +18,33 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr uint32_t kRemoteKeys = 5;
-constexpr Duration kDeliveryTime = 5s;  // far more than a calm cluster takes
 constexpr Duration kNextKeyTime = 2s;
 constexpr Duration kDoubtTime = 15s;  // for which nodes remember a deleted version, at least
-constexpr char kMirrored[] = "/v1/s3/mirrored";
+constexpr std::array kOperatedRemotes = {"COLD", "far", "kafka", "nats"};
+constexpr std::string_view kUncopiedPrefix = "private";
 
-// Some have several chunks, and some are too small to be moved.
-std::string remote_content(uint64_t number) {
-  std::string out;
-  for (const uint64_t size = Rng(number).log_uniform(200, 20'000); out.size() < size;)
-    out += fmt::format("<{}>", number);
-  return out;
+// They copy the same as one rule for all keys, except those with kUncopiedPrefix. The rule for "k0"
+// must win by its priority: the one for "k" copies no deletes.
+std::string filtered_rules() {
+  const auto rule = [](int priority, std::string_view prefix, bool enabled, bool deletes) {
+    const auto state = [](std::string_view name, bool on) {
+      return xml_element(name, xml_text("Status", on ? "Enabled" : "Disabled"));
+    };
+    return xml_element(
+        "Rule", xml_text("Status", enabled ? "Enabled" : "Disabled") +
+                    xml_text("Priority", std::to_string(priority)) +
+                    xml_element("Filter", xml_text("Prefix", prefix)) +
+                    state("DeleteMarkerReplication", deletes) +
+                    state("DeleteReplication", deletes) + state("ExistingObjectReplication", true) +
+                    xml_element("Destination", xml_text("Bucket", "arn:aws:s3:::far")));
+  };
+  return rule(2, "k", true, false) + rule(3, "k0", true, true) + rule(1, "k00", true, false) +
+         rule(4, "o", true, true) + rule(5, "last", true, true) + rule(6, "", false, false);
 }
 
-// An object is one content, or several after appends.
-bool is_whole(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const auto number = parse_unsigned(bytes.substr(1, bytes.find('>') - 1));
-    if (!number || !bytes.starts_with(remote_content(*number))) return false;
-    bytes.remove_prefix(remote_content(*number).size());
-  }
-  return true;
-}
-
-std::string moving_rule(std::string_view actions) {
-  return fmt::format(
-      "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><ObjectSizeGreaterThan>1"
-      "</ObjectSizeGreaterThan></Filter>{}</Rule></LifecycleConfiguration>",
-      actions);
-}
-
-std::vector<XmlElement> versions_in(const SiteClient::Answer& listing) {
-  std::vector<XmlElement> out = parse_xml(listing.body).value().children;
-  std::erase_if(out, [](const XmlElement& each) { return each.get("VersionId").empty(); });
-  return out;
-}
-
-std::string target_of_version(const XmlElement& version) {
-  return fmt::format("{}/{}?versionId={}", kMirrored, version.get("Key"), version.get("VersionId"));
-}
-
-void put_until_ok(SiteClient& client, uint32_t site, const std::string& target,
-                  std::string_view body) {
-  while (!client.insist(site, "PUT", target, body).ok())
-    client.pause(300ms);
-}
-
-void erase_all_versions(SiteClient& client, uint32_t site) {
-  for (;; client.pause(100ms)) {
-    const auto versions =
-        versions_in(client.insist(site, "GET", fmt::format("{}?versions", kMirrored)));
-    if (versions.empty()) return;
-    for (const XmlElement& version : versions)
-      client.ask(site, "DELETE", target_of_version(version));
-  }
+// Its legal hold and retention, as MockS3 has them.
+MockS3::Lock lock_shown_by(const SiteClient::Answer& object) {
+  return {object.header(transfer::kLegalHold) == "ON", object.header(transfer::kLockDate)};
 }
 
 }  // namespace
@@ -80,9 +53,12 @@ RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
     : pair_(pair),
       roles_(roles),
       servers_(pair.world()),
-      has_two_destinations_(pair.world().stream("destinations").chance(1, 3)) {
+      has_two_destinations_(pair.world().stream("destinations").chance(1, 3)),
+      has_locks_(pair.world().stream("replicated locks").chance(1, 3)),
+      has_filters_(pair.world().stream("replication filters").chance(1, 3)),
+      has_operator_(pair.world().stream("operator of remotes").chance(1, 3)) {
   servers_.on_tier_delete = std::bind_front(&RemoteWorkload::judge_delete, this);
-  servers_.on_copy_change = std::bind_front(&Cluster::log_event, &pair.cluster(0));
+  servers_.on_change = std::bind_front(&Cluster::log_event, &pair.cluster(0));
 }
 
 void RemoteWorkload::add_remote(SiteClient& client, std::string_view name, std::string_view kind,
@@ -113,7 +89,11 @@ void RemoteWorkload::prepare(SiteClient& client) {
         "Rule", xml_text("Status", "Enabled") + options + on("ExistingObjectReplication") +
                     xml_element("Destination", xml_text("Bucket", "arn:aws:s3:::" + remote)));
   };
-  std::string rules = rule("far", on("DeleteReplication"));
+  if (has_locks_) {
+    configure(mirrored + "?object-lock",
+              xml_element("ObjectLockConfiguration", xml_text("ObjectLockEnabled", "Enabled")));
+  }
+  std::string rules = has_filters_ ? filtered_rules() : rule("far", on("DeleteReplication"));
   if (has_two_destinations_) {
     add_remote(client, "farther", "bucket", R"("bucket":"distant","user":"u","secret":"s")");
     rules += rule("farther", "");
@@ -144,14 +124,45 @@ void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const st
   const std::string bytes = remote_content(++writes_);
   http::Headers headers;
   if (client.rng.chance(1, 3)) headers.append(kSha256Header, base64_encode(as_view(sha256(bytes))));
+  if (has_locks_ && bucket == kMirrored && client.rng.chance(1, 8))
+    headers.append(transfer::kLegalHold, "ON");
   const auto answer = client.ask(roles_.primary, "PUT", bucket + "/" + key, bytes, headers);
-  if (answer.ok() && !headers.empty()) checksums_[bytes] = headers.get(kSha256Header);
-  if (answer.ok() && bucket == kMirrored)
+  if (answer.ok() && headers.has(kSha256Header)) checksums_[bytes] = headers.get(kSha256Header);
+  if (answer.ok() && bucket == kMirrored && !key.starts_with(kUncopiedPrefix))
     acknowledged_[answer.header("x-amz-version-id")] = {key, bytes};
+}
+
+// A retention is also shortened, which its copy must follow.
+void RemoteWorkload::change_lock(SiteClient& client, const std::string& version) const {
+  if (client.rng.chance(1, 2)) {
+    client.ask(roles_.primary, "PUT", version + "&legal-hold",
+               legal_hold_document(client.rng.chance(1, 2)));
+    return;
+  }
+  const std::string until = fmt::format("{}-01-01T00:00:00Z", client.rng.between(2100, 2103));
+  client.ask(
+      roles_.primary, "PUT", version + "&retention",
+      xml_element("Retention", xml_text("Mode", "GOVERNANCE") + xml_text("RetainUntilDate", until)),
+      {{kBypassHeader, "true"}});
+}
+
+// None of these commands may cost a copy, an event or a body.
+void RemoteWorkload::operate(SiteClient& client) const {
+  const std::string remote = fmt::format("/v1/remotes/{}", client.rng.pick(kOperatedRemotes));
+  const uint64_t kind = client.rng.below(4);
+  if (kind == 0) client.ask(roles_.primary, "PUT", resync_target());
+  if (kind == 1) client.ask(roles_.primary, "POST", remote + "/check");
+  if (kind < 2) return;
+  client.ask(roles_.primary, "POST", remote + "/pause");
+  client.pause(2s);
+  client.ask(roles_.primary, "POST", remote + "/resume");
 }
 
 void RemoteWorkload::change(SiteClient& client) {
   const uint32_t site = roles_.primary;
+  if (has_operator_ && client.rng.chance(1, 20)) return operate(client);
+  if (has_filters_ && client.rng.chance(1, 15))
+    return put(client, kMirrored, fmt::format("{}{}", kUncopiedPrefix, client.rng.below(2)));
   // No later event names such a key, so after a gap only a scan finds it.
   if (pair_.plan().gaps != 0 && client.rng.chance(1, 4))
     return put(client, kMirrored, fmt::format("once{}", writes_));
@@ -178,6 +189,8 @@ void RemoteWorkload::change(SiteClient& client) {
     const std::vector<XmlElement> versions = versions_in(listing);
     const XmlElement& version =
         client.rng.chance(1, 2) ? versions.front() : client.rng.pick(versions);
+    if (has_locks_ && client.rng.chance(1, 2))
+      return change_lock(client, target_of_version(version));
     if (kind == 7) {
       client.ask(site, "PUT", target_of_version(version) + "&tagging",
                  fmt::format("<Tagging><TagSet><Tag><Key>n</Key><Value>{}</Value></Tag></TagSet>"
@@ -186,7 +199,8 @@ void RemoteWorkload::change(SiteClient& client) {
       return;
     }
     deleted_.insert(version.get("VersionId"));
-    client.ask(site, "DELETE", target_of_version(version));
+    client.ask(site, "DELETE", target_of_version(version), {},
+               has_locks_ ? http::Headers{{kBypassHeader, "true"}} : http::Headers());
     judge_parts();  // an older version may now be their only owner
   }
 }
@@ -299,14 +313,21 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
       const bool is_current = &version == &versions.front();
       if (is_current && (copy == copies.rend() || copy->bytes != got.body))
         return wrong(version, "is not the current version at the destination");
+      // A second copy, whose answer was lost, keeps the tags and the lock that it came with.
       copy = std::find_if(copy, copies.rend(), [&](const MockS3::Version& each) {
-        return each.bytes == got.body && each.tags == wanted_tags;
+        return each.bytes == got.body && each.tags == wanted_tags &&
+               each.lock == lock_shown_by(got);
       });
-      if (copy == copies.rend()) return wrong(version, "has no copy with its tags in its place");
+      if (copy == copies.rend())
+        return wrong(version, "has no copy with its tags and its lock in its place");
       const auto checksum = checksums_.find(got.body);
       if (checksum != checksums_.end() && copy->sha256 != checksum->second)
         return wrong(version, "has a copy without its checksum");
     }
+  }
+  for (const auto& [key, copies] : servers_.s3.copies) {
+    if (key.starts_with(kUncopiedPrefix))
+      pair_.verdict().safety("replication", key + " was copied, although no rule matches it");
   }
   for (const auto& [id, write] : acknowledged_) {
     if (!was_promoted_ && !deleted_.contains(id) && !was_copied(write.bytes))
@@ -340,6 +361,12 @@ void RemoteWorkload::judge_events(std::string_view name,
 }
 
 void RemoteWorkload::judge(SiteClient& client) {
+  // A resume may have failed, or been lost with its site.
+  for (const char* const name : kOperatedRemotes) {
+    const std::string resume = fmt::format("/v1/remotes/{}/resume", name);
+    while (has_operator_ && !client.insist(roles_.primary, "POST", resume).ok())
+      client.pause(300ms);
+  }
   await_deliveries(client);
   judge_copies(client);
   judge_parts();
@@ -356,49 +383,16 @@ bool RemoteWorkload::has_bodies_in_tier(uint32_t site) const {
   return out;
 }
 
-void RemoteWorkload::move_to_another_tier(SiteClient& client) {
-  add_remote(client, "COLDER", "tier",
-             R"("bucket":"tier","prefix":"colder","user":"u","secret":"s")");
-  const std::string to_tier = xml_text("StorageClass", "COLDER");
-  for (const char* const bucket : {kMirrored, "/v1/s3/cold", "/v1/s3/plain"}) {
-    put_until_ok(client, roles_.primary, fmt::format("{}?lifecycle", bucket),
-                 moving_rule(xml_element("Transition", to_tier) +
-                             xml_element("NoncurrentVersionTransition", to_tier)));
-  }
-}
-
-void RemoteWorkload::judge_fork(SiteClient& client, uint32_t site) {
-  const std::string key = "of-the-fork";
-  erase_all_versions(client, site);
-  put_until_ok(client, site, fmt::format("{}/{}", kMirrored, key), remote_content(++writes_));
-  client.runtime().sleep_for(kDeliveryTime).ignore();
-  const auto has_event = [&](const RemoteServers::Broker& broker) {
-    return std::ranges::any_of(broker.messages, [&](const std::string& message) {
-      return message.find(key) != std::string::npos;
+std::set<std::string> RemoteWorkload::stored_names() const {
+  std::set<std::string> out;
+  for (uint32_t site = 0; site < pair_.sites(); ++site) {
+    pair_.each_shard(site, [&](const kv::View& view, const shard::Keys& keys) {
+      each_relocation(view, keys, [&](const shard::Relocation& row) {
+        if (row.stored) out.insert(row.stored->name);
+      });
     });
-  };
-  if (has_event(servers_.kafka) || has_event(servers_.nats))
-    pair_.verdict().safety("events", "a detached standby uses the brokers of its primary");
-  if (servers_.s3.copies.contains(key))
-    pair_.verdict().safety("replication", "a detached standby uses the primary's destination");
-  judge_copies(client);
-}
-
-void RemoteWorkload::delete_bucket(SiteClient& client) {
-  const std::string key = "last";
-  const std::string target = fmt::format("{}/{}", kMirrored, key);
-  // A repeated request could leave a second version, whose copy stays when it expires.
-  if (!client.ask(roles_.primary, "PUT", target, remote_content(++writes_)).ok()) return;
-  await_deliveries(client);
-  servers_.strike(RemoteFault::kDown, kDeliveryTime);
-  erase_all_versions(client, roles_.primary);
-  for (;; client.pause(2s)) {
-    const SiteClient::Answer answer = client.insist(roles_.primary, "DELETE", kMirrored);
-    if (answer.ok() || answer.status == 404) break;
   }
-  if (servers_.s3.copies.contains(key))
-    pair_.verdict().safety("replication",
-                           "the bucket is deleted, but an erased version has a copy");
+  return out;
 }
 
 std::string RemoteWorkload::untidy() {
@@ -419,7 +413,11 @@ std::string RemoteWorkload::untidy() {
     if (!pair_.each_shard(site, look)) return "a shard has no replica with all entries";
   }
   for (const auto& [name, versions] : tier) {
-    if (why.empty() && !named.contains(name) && !MockS3::is_of_trial(name))
+    // Its sender has given up on such a request, and has deleted the object with another one.
+    const bool is_late_marker =
+        servers_.late_tier_deletes.contains(name) &&
+        std::ranges::all_of(versions, [](const auto& each) { return each.etag.empty(); });
+    if (why.empty() && !named.contains(name) && !MockS3::is_of_trial(name) && !is_late_marker)
       why = "the tier has an object that nothing names: " + name;
   }
   return why.empty() && servers_.s3.has_uploads(kTierBucket) ? "the tier has an unfinished upload"

@@ -41,6 +41,10 @@ class RemoteWorkload {
   void judge_fork(SiteClient& client, uint32_t site);
   // Empties and deletes "mirrored" while its destination is away.
   void delete_bucket(SiteClient& client);
+  // The destination loses some copies, and a resync must bring them back.
+  void lose_copies(SiteClient& client);
+  // Objects of the tier are damaged, shortened or deleted for a while.
+  void damage_tier(SiteClient& client);
   bool has_bodies_in_tier(uint32_t site) const;
 
   // Why the tier is not at rest: it has too much or too little. Empty: it is.
@@ -55,6 +59,9 @@ class RemoteWorkload {
                   std::string_view more) const;
   std::string key_in_use(Rng& rng) const;
   void put(SiteClient& client, const std::string& bucket, const std::string& key);
+  void change_lock(SiteClient& client, const std::string& version) const;
+  void operate(SiteClient& client) const;
+  std::set<std::string> stored_names() const;  // of the tier's objects, by the rows of both sites
   bool was_copied(const std::string& bytes) const;
   void judge_parts() const;
   bool awaits_recheck() const;
@@ -68,6 +75,9 @@ class RemoteWorkload {
   const SiteRoles& roles_;
   RemoteServers servers_;
   const bool has_two_destinations_;
+  const bool has_locks_;     // "mirrored" has object lock
+  const bool has_filters_;   // it has several rules for the first destination
+  const bool has_operator_;  // who pauses, checks and resyncs remotes
   uint64_t writes_ = 0;
   std::map<std::string, Write> acknowledged_;     // in "mirrored", by version id
   std::set<std::string> used_keys_;               // of that bucket

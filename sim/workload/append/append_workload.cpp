@@ -9,6 +9,7 @@
 #include "backup/prune.h"
 #include "backup/restore.h"
 #include "backup/save.h"
+#include "sim/workload/backup_node.h"
 #include "sim/workload/ledger/memory_medium.h"
 
 namespace drumlin::sim {
@@ -202,19 +203,8 @@ void AppendWorkload::settle(Client& client) {
   if (!std::exchange(settled_, true)) restore(client);
 }
 
-backup::Node AppendWorkload::node_for(Client& client) {
-  const auto connect = [this, &client]() -> Result<std::unique_ptr<http::Client>> {
-    if (stopped_) return Status(Code::kAborted);
-    http::ClientLimits limits;
-    limits.connect_timeout = 300ms;
-    const auto node = static_cast<uint32_t>(client.rng.between(1, plan_.nodes));
-    return std::make_unique<http::Client>(client.runtime, cluster_.api(node), limits);
-  };
-  return {client.runtime, connect, fmt::format("{}:{}", kAccessKey, kSecretKey), 5s};
-}
-
 bool AppendWorkload::save(Client& client) {
-  backup::Node node = node_for(client);
+  backup::Node node = backup_node(client.runtime, client.rng, cluster_, stopped_);
   // A prune may run beside a backup, so one comes between some of its accesses.
   MemoryMedium medium(files_, [&] {
     if (has_cut_ && client.rng.chance(1, 4)) prune(client);
@@ -241,7 +231,7 @@ void AppendWorkload::restore(Client& client) {
     (void)client.runtime.sleep_for(kPause);
   MemoryMedium medium(files_, [] { return false; });
   if (client.rng.chance(1, 2)) prune(client);
-  backup::Node node = node_for(client);
+  backup::Node node = backup_node(client.runtime, client.rng, cluster_, stopped_);
   const backup::RestoreOptions options{
       .only = {{std::string(kAppendBucket), std::string(kRestoredAppends)}}, .versions_at_once = 1};
   for (;;) {

@@ -12,7 +12,6 @@
 #include <optional>
 #include <string>
 
-#include "backup/node.h"
 #include "sim/workload/append/append_log.h"
 #include "sim/workload/persistent_client.h"
 #include "sim/workload/workload.h"
@@ -46,7 +45,6 @@ class AppendWorkload final : public Workload {
   void read_version(Client& client, std::string_view bucket, size_t log, const Record& record);
   void check_all(Client& client, std::string_view bucket);
   void settle(Client& client);
-  backup::Node node_for(Client& client);
   bool save(Client& client);
   void prune(Client& client);
   void restore(Client& client);

@@ -5,13 +5,13 @@
 #include "backup/replay.h"
 #include "backup/restore.h"
 #include "backup/save.h"
+#include "sim/workload/backup_node.h"
 #include "sim/workload/ledger/ledger_workload.h"
 #include "sim/workload/ledger/memory_medium.h"
 
 namespace drumlin::sim {
 namespace {
 
-constexpr Duration kBackupTimeout = 5s;
 constexpr Duration kHangingStep = 200ms;
 
 bool is_passing(const Status& failed) {
@@ -19,18 +19,6 @@ bool is_passing(const Status& failed) {
 }
 
 }  // namespace
-
-backup::Node LedgerWorkload::node_for(Client& client) {
-  const auto connect = [this, &client]() -> Result<std::unique_ptr<http::Client>> {
-    if (stopped_) return Status(Code::kAborted);
-    http::ClientLimits limits;
-    limits.connect_timeout = 300ms;
-    const auto node = static_cast<uint32_t>(client.api.rng.between(1, plan_.nodes));
-    return std::make_unique<http::Client>(client.api.runtime, cluster_.api(node), limits);
-  };
-  return {client.api.runtime, connect, fmt::format("{}:{}", kAccessKey, kSecretKey),
-          kBackupTimeout};
-}
 
 // Each backup begins during a step, and at once if a step hangs, as its transaction may then be
 // half done.
@@ -49,7 +37,7 @@ void LedgerWorkload::back_up(Client& client) {
 }
 
 bool LedgerWorkload::save(Client& client) {
-  backup::Node node = node_for(client);
+  backup::Node node = backup_node(client.api.runtime, client.api.rng, cluster_, stopped_);
   MemoryMedium medium(files_, [&] { return !settling_ && client.api.rng.chance(1, 10); });
   // The ledger is far below the limits, so only a disk that is short of space excuses a gap
   // (docs/BACKUP.md).
@@ -124,7 +112,7 @@ void LedgerWorkload::restore(Client& client) {
     if (rng.chance(1, 2)) at = cuts_[cut].time + rng.duration_between(0ms, between);
     if (at > cuts_[cut].time && at < cuts_[cut + 1].time) options.at = at;
   }
-  backup::Node node = node_for(client);
+  backup::Node node = backup_node(client.api.runtime, client.api.rng, cluster_, stopped_);
   uint64_t reads = rng.between(1, 40);
   MemoryMedium medium(files_, [&] {
     if (--reads == 0) world_.chaos().reached("sim.restore_interrupted");

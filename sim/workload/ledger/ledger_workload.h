@@ -80,7 +80,6 @@ class LedgerWorkload final : public Workload {
   void read_changes(Client& client);
   void read_in_lost_history(Client& client);
 
-  backup::Node node_for(Client& client);
   void back_up(Client& client);
   bool save(Client& client);
   void check_cut(const backup::Manifest& manifest, size_t answered_before);

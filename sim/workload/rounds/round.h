@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/workload/api_client.h"
+#include "sim/workload/backup_node.h"
 #include "sim/workload/persistent_client.h"
 
 namespace drumlin::sim {
@@ -39,6 +40,8 @@ class RoundClient {
                const std::vector<std::string>& expected);
   void violation(const std::string& text) const { cluster.verdict().safety(checker_, text); }
   void reached(std::string_view probe) const { world_.chaos().reached(probe); }
+  WallTime true_time() const { return world_.true_time(); }
+  backup::Node backup_node() { return sim::backup_node(runtime, rng, cluster, stopped_); }
 
   Runtime& runtime;
   Cluster& cluster;

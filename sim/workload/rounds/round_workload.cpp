@@ -2,6 +2,7 @@
 
 #include "sim/plan/rounds.h"
 #include "sim/workload/rounds/lifecycle_round.h"
+#include "sim/workload/rounds/saved_versions_round.h"
 #include "sim/workload/rounds/users_round.h"
 #include "sim/workload/rounds/versions_round.h"
 
@@ -41,6 +42,7 @@ std::unique_ptr<Round> RoundWorkload::new_round(Rng& rng) {
   const RoundKind kind = round_kind(plan_);
   const uint32_t number = rounds_++;
   if (kind == RoundKind::kUsers) return std::make_unique<UsersRound>(plan_, number, rng);
+  if (round_has_backups(plan_)) return std::make_unique<SavedVersionsRound>(plan_, number, rng);
   if (kind == RoundKind::kVersions) return std::make_unique<VersionsRound>(number, rng);
   return std::make_unique<LifecycleRound>(plan_, number, rng);
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/hash/digest.h"
 #include "sim/workload/rounds/version_list.h"
@@ -29,6 +30,14 @@ http::Headers bypass_header(bool bypasses) {
 VersionsRound::VersionsRound(uint32_t number, Rng& rng)
     : bucket_(fmt::format("/papers-{}", number)) {
   will_lock_ = rng.chance(1, 2);
+}
+
+VersionsRound::VersionsRound(const std::string& bucket, Keys keys)
+    : bucket_("/" + bucket), created_(true), keys_(std::move(keys)) {
+  for (auto& [key, versions] : keys_) {
+    for (Version& version : versions)
+      version.is_public = false;
+  }
 }
 
 VersionsRound::Version* VersionsRound::find(const std::string& key, const std::string& id) {
@@ -304,6 +313,15 @@ bool VersionsRound::compare_list(RoundClient& client) {
   client.compare("the list of versions", listed->versions, expected.versions);
   client.compare("the list of common prefixes", listed->prefixes, expected.prefixes);
   return true;
+}
+
+void VersionsRound::compare_each_version(RoundClient& client) {
+  compare_list(client);
+  for (const auto& [key, versions] : keys_) {
+    for (const Version& version : versions) {
+      if (!version.body.empty()) compare_version(client, key, version);
+    }
+  }
 }
 
 // Reads one version of each key, as the end phase calls this several times.

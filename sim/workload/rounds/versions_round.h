@@ -14,13 +14,6 @@ namespace drumlin::sim {
 
 class VersionsRound final : public Round {
  public:
-  VersionsRound(uint32_t number, Rng& rng);
-
-  bool step(RoundClient& client) override;
-  bool compare_all(RoundClient& client) override;
-
- private:
-  enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
   struct Version {
     std::string id = {};
     std::string body = {};  // empty: a delete marker
@@ -38,6 +31,22 @@ class VersionsRound final : public Round {
     }
   };
   using Versions = std::vector<Version>;  // the latest is last
+  using Keys = std::map<std::string, Versions>;
+
+  VersionsRound(uint32_t number, Rng& rng);
+  // Of a bucket into which such keys were restored.
+  VersionsRound(const std::string& bucket, Keys keys);
+
+  bool step(RoundClient& client) override;
+  bool compare_all(RoundClient& client) override;
+  void compare_each_version(RoundClient& client);
+
+  std::string bucket() const { return bucket_.substr(1); }
+  bool has_bucket() const { return created_; }
+  const Keys& keys() const { return keys_; }
+
+ private:
+  enum class Versioning : uint8_t { kNever, kEnabled, kSuspended };
 
   // Null if the key has no such version. An empty id: its object.
   Version* find(const std::string& key, const std::string& id);
@@ -67,7 +76,7 @@ class VersionsRound final : public Round {
   bool has_lock_ = false;
   std::string default_mode_;
   uint32_t steps_ = 0;
-  std::map<std::string, Versions> keys_;
+  Keys keys_;
 };
 
 }  // namespace drumlin::sim
