@@ -142,17 +142,22 @@ bool Raft::check_term(const Message& message) {
     if (!stands_again) return true;
     become_candidate(/*transfer=*/true);  // at once, so that clients wait for no timeout
   } else if (message.term < term_ && from_leader) {
-    // A leader of the past, or one whose follower has moved on without it: tell it our term.
-    Message reply;
-    reply.type = MessageType::kAppendReply;
-    reply.to = message.from;
-    reply.reject = true;
-    reply.index = message.index;
-    reply.transfer = message.term == damaged_in_ && term_ == damaged_in_ + 1 && vote_ == NodeId() &&
-                     leader_ == NodeId();
-    send(std::move(reply));
+    // A leader of the past, or one whose follower has moved on without it.
+    tell_term(message.from, message.term, message.index);
   }
   return message.term == term_;
+}
+
+void Raft::tell_term(NodeId leader, Term its_term, LogIndex index) {
+  if (its_term >= term_) return;
+  Message reply;
+  reply.type = MessageType::kAppendReply;
+  reply.to = leader;
+  reply.reject = true;
+  reply.index = index;
+  reply.transfer = its_term == damaged_in_ && term_ == damaged_in_ + 1 && vote_ == NodeId() &&
+                   leader_ == NodeId();
+  send(std::move(reply));
 }
 
 bool Raft::is_for_other_disk(const Message& message) const {

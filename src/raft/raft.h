@@ -169,6 +169,10 @@ class Raft {
   // then votes only for candidates that know of the removal, so it may forget what it has
   // acknowledged. False: `proof` is older than what this replica knows, or includes it.
   bool leave(const CommittedMembers& proof);
+  // If this replica's term is higher, rejects an append at `index`, which ends that leader's term.
+  // A removed replica must do so unasked: it hears from no leader, and only a proof of at least its
+  // own term lets it leave.
+  void tell_term(NodeId leader, Term its_term, LogIndex index);
 
   // For replicas of a history that Raft cannot continue, because disks have lost what they promised.
   void step_down() { become_follower(term_, NodeId()); }

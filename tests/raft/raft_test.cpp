@@ -271,6 +271,19 @@ TEST(Raft, AReplicaThatLeavesDropsItsWaitingAcknowledgement) {
   EXPECT_FALSE(acknowledges(true));
 }
 
+TEST(Raft, ARemovedReplicaThatIsAheadTellsTheLeaderItsTerm) {
+  Raft raft(config_of(1, {1, 2, 3}), HardState{Term(2), NodeId()}, Log(0), LogIndex());
+  const Membership others{{NodeId(2), NodeId(3)}, {}, {}};
+  raft.tell_term(NodeId(2), Term(2), LogIndex(5));
+  EXPECT_TRUE(raft.take_output().messages.empty());
+  EXPECT_FALSE(raft.leave({Term(1), LogIndex(5), others}));
+  raft.tell_term(NodeId(2), Term(1), LogIndex(5));
+  const std::vector<Message> sent = raft.take_output().messages;
+  ASSERT_EQ(sent.size(), 1U);
+  EXPECT_TRUE(sent[0].reject && sent[0].to == NodeId(2) && sent[0].term == Term(2));
+  EXPECT_TRUE(raft.leave({Term(3), LogIndex(6), others}));
+}
+
 TEST(Raft, ALateProofOfRemovalSparesLaterEntries) {
   Log log(0);
   log.append(noop(1, 1));

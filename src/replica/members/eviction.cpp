@@ -38,7 +38,7 @@ void Eviction::tick() {
 void Eviction::evict(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
   const Result<CopyProof::Members> members = proof_.members_of(shard);
-  if (!members.ok() || !group.life().drop(members->committed)) return;
+  if (!members.ok() || !group.life().drop(members->leader, members->committed)) return;
   repair_.forget_given_up(shard);
   strays_.look_at(shard);
   dropped_.Increment();

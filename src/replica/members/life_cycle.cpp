@@ -73,10 +73,13 @@ bool LifeCycle::seems_removed() const {
          silent_ticks_ >= services_.options.election_ticks_min;
 }
 
-bool LifeCycle::drop(const raft::CommittedMembers& proof) {
-  if (group_.stopped_ || stage_ != Stage::kActive || erasing_ || state_is_in_use() ||
-      !core_.leave(proof))
+bool LifeCycle::drop(NodeId leader, const raft::CommittedMembers& proof) {
+  if (group_.stopped_ || stage_ != Stage::kActive || erasing_ || state_is_in_use()) return false;
+  if (!core_.leave(proof)) {
+    core_.tell_term(leader, proof.term, proof.index);
+    if (core_.has_output()) group_.loop_.wake(id_);
     return false;
+  }
   DRUMLIN_CHECK(!proof.members.contains(services_.options.self), id_);
   begin_erasing();
   ++drops_;

@@ -61,8 +61,8 @@ class LifeCycle {
   // Whether the placement does not name this node, and no leader sends anything.
   bool seems_removed() const;
   // Deletes the replica's log and state, but not its chunks. Yields. False: `proof` does not prove
-  // the removal, or the replica is still in use.
-  bool drop(const raft::CommittedMembers& proof);
+  // the removal, or the replica is still in use. `leader` has given the proof.
+  bool drop(NodeId leader, const raft::CommittedMembers& proof);
   // Runs `erase`, which may yield, while no new replica can begin. kAborted: it is not vacant.
   Status while_vacant(const std::function<Status()>& erase);
 
