@@ -179,8 +179,11 @@ void BodyHarness::start() {
     if (succeeded(opened, "to open the store") && verify()) {
       std::vector<Change> again = std::exchange(lost_, {});
       for (auto change = again.begin(); change != again.end(); ++change) {
+        const uint64_t writes = model_.writes();
         write(std::move(*change));
-        if (node_.lives() && !halts_) continue;
+        if (model_.writes() > writes && node_.lives() && !halts_) continue;
+        // The later changes were made for the state after this one, which a full disk has refused.
+        if (node_.lives() && !halts_) break;
         lost_.insert(lost_.end(), std::make_move_iterator(change + 1),
                      std::make_move_iterator(again.end()));
         break;
