@@ -589,11 +589,17 @@ std::string Cluster::untidy(Nodes set) {
 
 std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
+  const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
+  // A change waits for the feature level of each partition, which may wait for a node that stays away.
+  if (parts.replicas->holds(0) && serves_all_features()) {
+    const std::string bucket = bucket_in_change(*view, parts.replicas->group(0)->applier().keys());
+    if (!bucket.empty())
+      return fmt::format("node {}: an unfinished change of bucket {}", slot.id.value(), bucket);
+  }
   if (!parts.data->kv->durable()) return {};
   if (const std::string& why = parts.completeness->why_protected(); !why.empty()) {
     return fmt::format("node {} frees no old files: {}", slot.id.value(), why);
   }
-  const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
   for (uint32_t shard = 0; shard < shards_; ++shard) {
     if (!parts.replicas->holds(shard)) continue;
     const replica::Applier& applier = parts.replicas->group(shard)->applier();
@@ -610,11 +616,6 @@ std::string Cluster::untidy(Slot& slot) {
     if (census->drafts > 0) return say("drafts that nobody writes:", census->drafts);
     const size_t open = applier.transactions().size();
     if (open > 0) return say("transactions that nobody ends:", open);
-    const std::string bucket = shard == 0 ? bucket_in_change(*view, applier.keys()) : "";
-    // A change waits for the feature level of each partition, which may wait for a node that stays away.
-    if (!bucket.empty() && serves_all_features()) {
-      return say("an unfinished change of bucket " + bucket);
-    }
     const auto uncounted = shard::next_uncounted(*view, applier.keys(), {});
     if (applier.level() > 0 && uncounted.ok() && *uncounted) return say("does not count a bucket");
     // This is expensive, and check_digests() makes sure that the hash stands for the rows.
