@@ -520,15 +520,15 @@ class OneRun {
     for (CheckedCluster* const site : sites_) {
       if (second_) site->cluster().expect_steady_entries();
     }
-    // Limits how often the condition is evaluated, as it is expensive. The longest pause is a
-    // prime, so that it does not always meet the same moment of some periodic work.
+    // Limits how often the condition is evaluated, as it is expensive. The longest pauses
+    // alternate, so that it does not always meet the same moment of some periodic work.
     Instant next = world_->now();
     Duration pause = 50ms;
     std::string why;
     const auto converged = [&] {
       if (world_->now() < next) return false;
       next = world_->now() + pause;
-      pause = std::min<Duration>(2 * pause, 401ms);
+      pause = pause == 401ms ? 373ms : std::min<Duration>(2 * pause, 401ms);
       why = unconverged();
       return why.empty();
     };
