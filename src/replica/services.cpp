@@ -1,5 +1,7 @@
 #include "replica/services.h"
 
+#include "base/concurrency/no_yield.h"
+
 namespace drumlin::replica {
 
 Status erase(kv::Kv& kv, std::string_view first, std::string_view end) {
@@ -25,6 +27,7 @@ void kv_is_broken(Services& services, const Status& why) {
   const bool anew = !has_last_copy(services) && services.kv.upkeep().damage().is(Code::kCorrupt);
   if (anew) {
     services.runtime.probe("replica.kv_damaged");
+    NoYield::abandon_scopes();  // the callers never continue
     services.superblock.change([](wal::Superblock& block) { block.kv_damaged = true; }).ignore();
   }
   services.runtime.halt("the key-value store cannot be used: " + why.to_string() +

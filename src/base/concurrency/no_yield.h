@@ -26,7 +26,7 @@ class NoYield {
     DRUMLIN_CHECK(innermost_ == nullptr, "a call that may yield, in a NoYield scope of ",
                   innermost_, "()");
   }
-  // For the scheduler: a fiber of a halted node stands still in its scopes, while others run.
+  // For a fiber of a node that halts: it never continues in its scopes, and others may run.
   static void abandon_scopes() { innermost_ = nullptr; }
 
  private:
