@@ -47,6 +47,12 @@ MockS3::Lock lock_shown_by(const SiteClient::Answer& object) {
   return {object.header(transfer::kLegalHold) == "ON", object.header(transfer::kLockDate)};
 }
 
+// A former primary may have copied a lock that the promotion has lost. No copy is unlocked for that.
+bool is_lock_of_copy(const MockS3::Lock& copy, const MockS3::Lock& own, bool was_promoted) {
+  if (!was_promoted) return copy == own;
+  return (copy.holds || !own.holds) && copy.until >= own.until;
+}
+
 }  // namespace
 
 RemoteWorkload::RemoteWorkload(SitePair& pair, const SiteRoles& roles)
@@ -316,7 +322,7 @@ void RemoteWorkload::judge_copies(SiteClient& client) {
       // A second copy, whose answer was lost, keeps the tags and the lock that it came with.
       copy = std::find_if(copy, copies.rend(), [&](const MockS3::Version& each) {
         return each.bytes == got.body && each.tags == wanted_tags &&
-               each.lock == lock_shown_by(got);
+               is_lock_of_copy(each.lock, lock_shown_by(got), was_promoted_);
       });
       if (copy == copies.rend())
         return wrong(version, "has no copy with its tags and its lock in its place");
