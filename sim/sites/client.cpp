@@ -78,7 +78,11 @@ SiteClient::Answer SiteClient::ask_node(SitePair::Place place, std::string_view 
 SiteClient::Answer SiteClient::insist(uint32_t site, std::string_view method,
                                       const std::string& target, std::string_view body) {
   for (;; pause(200ms)) {
-    Answer answer = ask(site, method, target, body);
+    // A comparison of sites takes thousands of requests, which must not each wait for a dead node.
+    uint32_t node = pair_.any_member(site, rng);
+    for (int draw = 0; draw < 4 && !pair_.cluster(site).running(node); ++draw)
+      node = pair_.any_member(site, rng);
+    Answer answer = ask_node({site, node}, method, target, body, {});
     if (answer.is_definite()) return answer;
   }
 }
