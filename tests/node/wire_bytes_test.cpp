@@ -170,6 +170,9 @@ TEST(WireBytes, OfViews) {
                             u32(1) + u64(5) + text("began") + text("warning") + text("why"));
   expect_request(health::GetView{NodeId(2), true}, u64(2) + u8(1));
   const raft::Membership members{{NodeId(1)}, {}, {}};
+  const std::string earlier_view = text("0.2") + text("[]") + u8(1, 0) + u32(1, 3) + u64(4) +
+                                   text(members.encode()) + u32(1) + u64(1, 5, 6) + text("{}") +
+                                   u8(0, 1);
   expect_answer<health::GetView>({false,
                                   "0.2",
                                   {},
@@ -180,10 +183,10 @@ TEST(WireBytes, OfViews) {
                                   {{3, Term(4), members, {NodeId(1)}}},
                                   5,
                                   6,
-                                  "{}"},
-                                 text("0.2") + text("[]") + u8(1, 0) + u32(1, 3) + u64(4) +
-                                     text(members.encode()) + u32(1) + u64(1, 5, 6) + text("{}") +
-                                     u8(0, 1));
+                                  "{}",
+                                  {7}},
+                                 earlier_view + u32(1, 7));
+  EXPECT_TRUE(decode_plain<health::NodeView>(earlier_view, "view")->stopping);
   const txn::TransactionId id{1, 2, 3, 4};
   const std::string id_bytes = u32(1) + u64(2, 3, 4);
   expect_answer<router::GetOpenTransactions>(

@@ -37,13 +37,13 @@ struct NodeView {
   bool short_for_bodies = false;  // as in Facts
   bool stopping = false;
   std::vector<LedShard> led;
-  // The shards that it has a replica of. The registry of the node that asks may not know them yet.
-  std::vector<uint32_t> held;
   // The led shards whose fragments are counted, and their coded bodies that can be read now, but
   // not without the node that was asked about.
   uint64_t coding_shards = 0;
   uint64_t unreadable_without = 0;
   std::string details;  // as details_json(), if they were asked for
+  // The shards that it has a replica of. The registry of the node that asks may not know them yet.
+  std::vector<uint32_t> held = {};
 };
 void fields(Encoder& a, NodeView& view);
 void fields(Decoder& a, NodeView& view);
