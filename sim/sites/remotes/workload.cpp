@@ -47,7 +47,7 @@ MockS3::Lock lock_shown_by(const SiteClient::Answer& object) {
   return {object.header(transfer::kLegalHold) == "ON", object.header(transfer::kLockDate)};
 }
 
-// A former primary may have copied a lock that the promotion has lost. No copy is unlocked for that.
+// A former primary may have copied a lock that the promotion has lost. The copy keeps it.
 bool is_lock_of_copy(const MockS3::Lock& copy, const MockS3::Lock& own, bool was_promoted) {
   if (!was_promoted) return copy == own;
   return (copy.holds || !own.holds) && copy.until >= own.until;

@@ -120,7 +120,8 @@ void RoundBackup::prune(RoundClient& client, backup::Medium& medium) {
   require_no_lasting_failure(client, "a prune", done);
   if (done.ok() && is_held)
     client.cluster.verdict().safety("backup", "a prune has run during a restore");
-  client.reached(done.ok() ? "sim.backup_pruned" : "sim.prune_interrupted");
+  if (done.ok()) client.reached("sim.backup_pruned");
+  if (!done.ok()) client.reached("sim.prune_interrupted");
 }
 
 // As `drumlin backup --verify`.

@@ -56,7 +56,8 @@ void SavedVersionsRound::restore(RoundClient& client) {
   }
   const std::string copy = fmt::format("{}-copy-{}", round_.bucket(), ++copies_);
   if (!backup_.restore(client, copy, chosen->first, at)) return;
-  client.reached(at ? "sim.moment_of_versions_restored" : "sim.cut_of_versions_restored");
+  if (at) client.reached("sim.moment_of_versions_restored");
+  if (!at) client.reached("sim.cut_of_versions_restored");
   VersionsRound(copy, states_[state].keys).compare_each_version(client);
 }
 

@@ -210,8 +210,11 @@ TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {
 
 TEST(NodeView, ATruncatedOneIsRefused) {
   const std::string whole = encode_plain(WellCluster(3).view(1));
-  for (size_t size = 0; size < whole.size(); ++size)
-    EXPECT_FALSE(decode_plain<NodeView>(whole.substr(0, size), "view").ok()) << size;
+  const size_t without_shards = whole.size() - 4;  // as an earlier release sends it
+  for (size_t size = 0; size < whole.size(); ++size) {
+    EXPECT_EQ(decode_plain<NodeView>(whole.substr(0, size), "view").ok(), size == without_shards)
+        << size;
+  }
 }
 
 TEST(Bundle, HasNoSecretEvenIfTheLogHasOne) {
