@@ -64,6 +64,11 @@ void Defects::look() {
   const auto may_decide = [&](const raft::Nodes& voters) {
     return 2 * static_cast<size_t>(std::ranges::count_if(voters, runs)) > voters.size();
   };
+  // A majority may have run between two looks. A commit shows that.
+  if (const auto down = before_.find({Defect::Kind::kCatalogueDown});
+      down != before_.end() && cluster_.raft().committed(GroupId(0)) > down->second.committed) {
+    before_.erase(down);
+  }
   if (std::ranges::none_of(cluster_.raft().deciding(GroupId(0)), may_decide))
     note({Defect::Kind::kCatalogueDown});
   for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
