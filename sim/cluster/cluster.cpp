@@ -590,7 +590,7 @@ std::string Cluster::untidy(Nodes set) {
 std::string Cluster::untidy(Slot& slot) {
   node::Node::Parts& parts = slot.node->parts();
   const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
-  // A change waits for the feature level of each partition, which may wait for a node that stays away.
+  // A change waits for the feature level of each partition, and so maybe for an absent node.
   if (parts.replicas->holds(0) && serves_all_features()) {
     const std::string bucket = bucket_in_change(*view, parts.replicas->group(0)->applier().keys());
     if (!bucket.empty())

@@ -138,18 +138,20 @@ void RemoteWorkload::put(SiteClient& client, const std::string& bucket, const st
     acknowledged_[answer.header("x-amz-version-id")] = {key, bytes};
 }
 
-// A retention is also shortened, which its copy must follow.
+// Often twice, so that a copy that has a hold or a retention must follow its release or shortening.
 void RemoteWorkload::change_lock(SiteClient& client, const std::string& version) const {
-  if (client.rng.chance(1, 2)) {
-    client.ask(roles_.primary, "PUT", version + "&legal-hold",
-               legal_hold_document(client.rng.chance(1, 2)));
-    return;
-  }
-  const std::string until = fmt::format("{}-01-01T00:00:00Z", client.rng.between(2100, 2103));
-  client.ask(
-      roles_.primary, "PUT", version + "&retention",
-      xml_element("Retention", xml_text("Mode", "GOVERNANCE") + xml_text("RetainUntilDate", until)),
-      {{kBypassHeader, "true"}});
+  const bool is_hold = client.rng.chance(1, 2);
+  const auto set = [&](bool strict) {
+    const std::string until = fmt::format("{}-01-01T00:00:00Z", strict ? 2101 : 2100);
+    const std::string retention = xml_element(
+        "Retention", xml_text("Mode", "GOVERNANCE") + xml_text("RetainUntilDate", until));
+    client.ask(roles_.primary, "PUT", version + (is_hold ? "&legal-hold" : "&retention"),
+               is_hold ? legal_hold_document(strict) : retention, {{kBypassHeader, "true"}});
+  };
+  set(/*strict=*/true);
+  if (client.rng.chance(1, 3)) return;
+  client.pause(2s);
+  set(/*strict=*/false);
 }
 
 // None of these commands may cost a copy, an event or a body.
