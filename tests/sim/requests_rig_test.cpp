@@ -172,6 +172,26 @@ TEST(RequestsRig, DeleteObjectsInABucketThatGoesMeanwhileGetsNoSuchBucket) {
   }
 }
 
+TEST(RequestsRig, ATransactionChangesMetadataWhileVersioningIsSwitched) {
+  const auto switch_to = [](const std::string& status) {
+    return "PUT /box?versioning -- <VersioningConfiguration><Status>" + status +
+           "</Status></VersioningConfiguration>";
+  };
+  const std::string describe =
+      R"(POST /v1/transactions -- {"writes":[{"bucket":"box","key":"a","metadata":{"m":"5"}}]})";
+  const Schedule setup = {"requests 2 4", "ask 1 PUT /box", "ask 1 PUT /box/a -- x"};
+  for (int skip = 0; skip < 4; ++skip) {
+    const std::string begin = "begin 2 hold request " + std::to_string(skip) + " ";
+    Schedule suspends = setup;
+    suspends.insert(suspends.end(), {"ask 1 " + switch_to("Enabled"),
+                                     begin + switch_to("Suspended"), "ask 2 " + describe});
+    EXPECT_EQ(statuses_of(suspends, "POST"), (std::multiset{200})) << skip;
+    Schedule enables = setup;
+    enables.insert(enables.end(), {begin + describe, "ask 1 " + switch_to("Enabled")});
+    EXPECT_EQ(statuses_of(enables, "POST"), (std::multiset{200})) << skip;
+  }
+}
+
 TEST(RequestsRig, AUserIsNotDeletedWithWhatWasAddedMeanwhile) {
   const std::string deny = R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny",)"
                            R"("Action":"s3:GetObject","Resource":"*"}]})";

@@ -72,6 +72,7 @@ void CopySources::forget() {
 }
 
 Result<std::vector<Operation>> CopySources::complete(std::vector<Operation> operations) {
+  adds_versions_ = adds_versions_ || source_checks_.met_kept_version();
   forget();
   const size_t asked = operations.size();
   for (size_t i = 0; i < asked; ++i) {
@@ -88,6 +89,7 @@ std::optional<std::vector<shard::OperationResult>> SourceChecks::client_results(
     if (check.at != check.of) asked = std::min(asked, check.at);
     const shard::OperationResult& result = results[check.at];
     if (result.code == Code::kOk) continue;
+    if (result.detail == shard::Detail::kKeptVersion) return std::nullopt;
     const bool there = result.code != Code::kNotFound;
     const bool as_seen = check.seen ? there && result.version == *check.seen : !there;
     if (!as_seen && !check.pinned) return std::nullopt;
@@ -95,6 +97,11 @@ std::optional<std::vector<shard::OperationResult>> SourceChecks::client_results(
   }
   results.resize(asked);
   return results;
+}
+
+void SourceChecks::note(const std::vector<shard::OperationResult>& results) {
+  met_kept_version_ =
+      std::ranges::count(results, shard::Detail::kKeptVersion, &shard::OperationResult::detail) > 0;
 }
 
 Result<store::GotObject> CopySources::read(const std::string& bucket, const std::string& key,
@@ -188,7 +195,7 @@ Status CopySources::describe(std::vector<Operation>& all, size_t i) {
     return {};
   }
   DRUMLIN_ASSIGN(const bool in_place, may_change(op.bucket, got));
-  if (!in_place) {
+  if (!in_place || adds_versions_) {
     // A move onto itself adds a version with the same owner, list and encryption.
     op.kind = Kind::kPut;
     op.from = {op.bucket, op.key, 0, /*moves=*/true};

@@ -33,8 +33,13 @@ class SourceChecks {
   std::optional<std::vector<shard::OperationResult>> client_results(
       std::vector<shard::OperationResult> results) const;
 
+  // Whether a shard has refused to change metadata in place, because it keeps versions.
+  void note(const std::vector<shard::OperationResult>& results);
+  bool met_kept_version() const { return met_kept_version_; }
+
  private:
   std::vector<Check> each_;
+  bool met_kept_version_ = false;
 };
 
 class CopySources {
@@ -49,7 +54,7 @@ class CopySources {
 
   // Returns `operations` with their sources filled in, followed by the source checks. Yields.
   Result<std::vector<store::Operation>> complete(std::vector<store::Operation> operations);
-  const SourceChecks& source_checks() const { return source_checks_; }
+  SourceChecks& source_checks() { return source_checks_; }
   // The transaction gets the caller's full timeout, however long the copying took.
   Instant deadline() const { return now() + timeout_; }
 
@@ -75,6 +80,9 @@ class CopySources {
   const store::Call& call_;
   const Duration timeout_;
   SourceChecks source_checks_;
+  // While versioning is switched, the bucket's record and its partitions differ. A new version is
+  // right under either setting.
+  bool adds_versions_ = false;
   std::vector<store::Draft> drafts_;
   std::vector<store::Memory> memory_;
 };

@@ -79,7 +79,7 @@ class TransactionRequests {
                            const std::shared_ptr<Explanation>& explanation,
                            const store::Call& call);
   Result<std::optional<store::Transacted>> transact_with(
-      const SourceChecks& source_checks, const std::vector<store::Operation>& all,
+      SourceChecks& source_checks, const std::vector<store::Operation>& all,
       const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
       const store::Call& call);
   void mark_drafts_used(const std::vector<store::Operation>& all);

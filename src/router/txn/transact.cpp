@@ -72,7 +72,7 @@ Result<store::Transacted> TransactionRequests::on(store::Transact& request,
 
 // nullopt: the sources must be read again, because one has changed or its copy is gone.
 Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
-    const SourceChecks& source_checks, const std::vector<store::Operation>& all,
+    SourceChecks& source_checks, const std::vector<store::Operation>& all,
     const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
@@ -103,6 +103,7 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
       return std::optional<store::Transacted>();
     if (given_up) return Status(Code::kUnavailable, "the body was given up before it was used");
     if (std::any_of(results.each.begin(), results.each.end(), stale)) continue;
+    source_checks.note(results.each);
     auto visible = source_checks.client_results(std::move(results.each));
     if (!visible) return std::optional<store::Transacted>();
     results.ranges.resize(request.ranges.size());
