@@ -22,11 +22,20 @@ WallTime log_time(const Services& services, const Loop& loop, GroupId id) {
   return now.time;
 }
 
+uint32_t level_allowed_by(std::optional<uint32_t> served, bool leaves) {
+  // Members change only from that level on, so a dead node could otherwise never be drained.
+  return served.value_or(leaves ? shard::kMembership : 0);
+}
+
 void LevelRaiser::tick() {
   uint32_t common = shard_.services.options.known_level;
   if (common <= shard_.applier.level()) return;
-  for (const auto& [node, progress] : shard_.core.progress())
-    common = std::min(common, shard_.services.cluster.level_of(node).value_or(0));
+  const ClusterView& cluster = shard_.services.cluster;
+  const auto& target = cluster.placement_of(shard_.id).target;
+  for (const auto& [node, progress] : shard_.core.progress()) {
+    const bool leaves = target && !target->contains(node);
+    common = std::min(common, level_allowed_by(cluster.level_of(node), leaves));
+  }
   const bool proposed = raised_in_ == shard_.core.term() && raised_to_ >= common;
   if (common <= shard_.applier.level() || proposed) return;
   const shard::RaiseLevel raise{common, std::string(shard::kFeatures.at(common))};

@@ -35,6 +35,10 @@ class LeaderDuty {
   const LedShard shard_;
 };
 
+// The highest level of a shard that one of its replicas allows. `served`: as
+// ClusterView::level_of(). `leaves`: the registry wants the replica removed. Pure.
+uint32_t level_allowed_by(std::optional<uint32_t> served, bool leaves);
+
 // Raises the shard's feature level (shard/features.h) once all its replicas support a higher one.
 class LevelRaiser final : public LeaderDuty {
  public:

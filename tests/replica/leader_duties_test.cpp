@@ -96,6 +96,12 @@ TEST_F(MoverTest, AddsNoOlderNodeWhileAHigherLevelIsInTheLog) {
   EXPECT_FALSE(core.members().contains(NodeId(2)));
 }
 
+TEST(LevelAllowedBy, ASilentReplicaDoesNotPreventItsOwnRemoval) {
+  EXPECT_EQ(level_allowed_by(std::nullopt, /*leaves=*/true), shard::kMembership);
+  EXPECT_EQ(level_allowed_by(std::nullopt, /*leaves=*/false), 0U);
+  EXPECT_EQ(level_allowed_by(shard::kUniqueUploads, /*leaves=*/true), shard::kUniqueUploads);
+}
+
 // The shard's date is an hour in the future, and the cluster has three clocks.
 struct DateCorrectorTest : DutyTest {
   DateCorrectorTest() { apply_level(1, world.clock().wall() + 1h); }
