@@ -104,6 +104,26 @@ void Catalogue::add_objects(uint32_t shard, const RecoveredState& state) {
   }
 }
 
+void Catalogue::add_log(const ShardLog& log) {
+  const auto add = [this]<typename T>(const T& write) {
+    if constexpr (std::is_same_v<T, shard::SetLock>) {
+      if (write.lock != shard::ObjectLock()) locked_.insert(write.incarnation);
+    } else if constexpr (requires { write.attributes.lock; }) {
+      if (write.attributes.lock != shard::ObjectLock()) locked_.insert(write.incarnation);
+    }
+  };
+  for (const auto& [index, entry] : log.entries) {
+    const Result<std::string> bytes = entry.command.read();
+    const auto command = bytes.ok() ? shard::decode_command(*bytes) : bytes.status();
+    if (!command.ok()) continue;
+    command->payload.visit([&](const auto& payload) {
+      add(payload);
+      if constexpr (requires { payload.operations; })
+        std::ranges::for_each(payload.operations, add);
+    });
+  }
+}
+
 Status Catalogue::add_partitions(const OldStores::Store& store) {
   const auto age = [](const shard::BucketRow& row) {
     return std::tuple(row.incarnation, row.epoch, row.state == shard::RowState::kTombstone);

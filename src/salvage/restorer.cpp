@@ -47,6 +47,8 @@ Result<std::unique_ptr<Restorer>> Restorer::open(std::vector<DataDirectory> dire
     for (const OldStores::Store& store : directory.stores->stores())
       DRUMLIN_TRY(out->catalogue_.add_partitions(store));
   }
+  for (uint32_t shard = 0; shard < out->options_.replicas.size(); ++shard)
+    out->catalogue_.add_log(out->logs_.of(shard));
   // Every shard may need the records of the buckets, also if this node has no replica of them.
   std::vector<std::string> notes;
   const ShardLog log = out->logs_.of(shard::kCatalogueShard);

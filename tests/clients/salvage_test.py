@@ -235,13 +235,18 @@ class SingleNode(Drill):
         self.assertEqual(admin(node, "compact", "--waste", "1").returncode, 0)
         self.assertEqual(self.unreadable(), [key for key in missing if key != "small-020"])
 
-    def lose_record(self, bucket: str) -> None:
+    def lose_record(self, bucket: str, only_in_log: Callable[[], object] | None = None) -> None:
         mark = hashlib.md5(body_of("record", 1)).hexdigest()  # by which flip_row_of() finds the record
         s3 = self.world.s3()
         s3.put_bucket_tagging(Bucket=bucket, Tagging={"TagSet": [{"Key": "mark", "Value": mark}]})
         for key, size in SMALL.items():  # until the log is truncated
             s3.put_object(Bucket="other", Key=key, Body=body_of(key, size))
         self.stop()
+        if only_in_log:
+            self.world.cluster.start()
+            only_in_log()
+            self.world.nodes[0].signal(9)
+            self.assertTrue(self.world.nodes[0].wait_dead(60))
         flip_row_of(self.world.nodes[0], "record", 1)
         self.assertIn(f"bucket {bucket}: its settings are lost", self.salvage(self.world.nodes[0]).stdout)
         self.world.cluster.start()
@@ -283,6 +288,16 @@ class SingleNode(Drill):
         with self.subTest("held"), self.assertRaisesRegex(botocore.exceptions.ClientError, "InvalidBucketState"):
             s3.put_bucket_versioning(Bucket="held", VersioningConfiguration={"Status": "Suspended"})
         self.assertEqual(s3.get_object_lock_configuration(Bucket="kept")["ObjectLockConfiguration"], retained)
+
+    def test_a_lock_that_is_only_in_the_log_keeps_object_lock_on(self) -> None:
+        self.world = self.enterContext(World(1, SHORT_LOG | {"cluster.shards": "4"}))
+        s3 = self.world.s3(retries=5)
+        s3.create_bucket(Bucket="other")
+        s3.create_bucket(Bucket="held", ObjectLockEnabledForBucket=True)
+        self.lose_record("held", lambda: [s3.put_object(Bucket="held", Key=key, ObjectLockLegalHoldStatus="ON")
+                                          for key in list(SMALL)[:8]])
+        configuration = s3.get_object_lock_configuration(Bucket="held")["ObjectLockConfiguration"]
+        self.assertEqual(configuration, {"ObjectLockEnabled": "Enabled"})
 
     def lose_all_rows(self, engine: str) -> Node:
         self.fill(1, {"cluster.shards": "2", "storage.kv": engine}, LARGE | {"small": 2000})
