@@ -68,12 +68,18 @@ Result<Blob> BodyFiles::read_partial(const PartialPtr& partial, uint32_t chunk, 
                                      uint64_t count) {
   const auto written = partial->chunks.find(chunk);
   if (written == partial->chunks.end()) return Status(Code::kNotFound, "there is no such chunk");
-  return run_on(partial->drive, [file = partial->file, stored = written->second,
-                                 offset = uint64_t{chunk} * partial->chunk_bytes, first, count,
-                                 buffers = buffers_](BlockingDisk& /*disk*/) {
-    return read_checked(*file, {offset, stored.size, stored.piece_crcs}, first, count, buffers,
-                        /*may_wait=*/true);
-  });
+  return run_on(partial->drive,
+                [file = partial->file, id = partial->id, stored = written->second,
+                 offset = uint64_t{chunk} * partial->chunk_bytes, first, count,
+                 buffers = buffers_](BlockingDisk& disk) -> Result<Blob> {
+                  std::shared_ptr<BlockingFile> opened = file;
+                  if (opened == nullptr) {
+                    DRUMLIN_ASSIGN(opened, disk.open(partial_path(id), OpenMode::kRead));
+                  }
+                  return read_checked(*opened, {offset, stored.size, stored.piece_crcs}, first,
+                                      count, buffers,
+                                      /*may_wait=*/true);
+                });
 }
 
 Result<Blob> BodyFiles::read(const FileId& id, uint32_t chunk, uint64_t first, uint64_t count) {

@@ -93,6 +93,9 @@ class BodyFiles {
   bool is_writing_to(const DriveEntry& drive) const;
   // Gives up the partial file, unless it is in use. Yields.
   void abandon(const FileId& id);
+  // Frees the descriptor of the partial file, unless it is in use. Its chunks stay, unless a sound
+  // complete file has them. They move if their drive is being emptied. Yields.
+  void close_partial(const FileId& id);
 
  private:
   struct Partial;
@@ -109,6 +112,7 @@ class BodyFiles {
   std::vector<const DriveEntry*> drives_of(const std::vector<FileId>& files);
   Result<Blob> read_partial(const PartialPtr& partial, uint32_t chunk, uint64_t first,
                             uint64_t count);
+  Status reopen_partial(Entry& entry);
   Status begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint64_t room);
   Status move_partial(Entry& entry, const FileId& id);
   Status create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,

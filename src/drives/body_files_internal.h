@@ -9,14 +9,19 @@
 
 namespace drumlin::drives {
 
+inline std::string partial_path(const FileId& id) {
+  return id.path() + std::string(kPartialSuffix);
+}
+
 struct BodyFiles::Partial {
   struct Chunk {
     uint32_t size = 0;
     uint32_t crc = 0;
     std::vector<uint32_t> piece_crcs;
   };
+  FileId id;
   DrivePtr drive;
-  std::shared_ptr<BlockingFile> file;
+  std::shared_ptr<BlockingFile> file;  // null after close_partial()
   uint32_t chunk_bytes = 0;
   std::map<uint32_t, Chunk> chunks;
   Instant written{};

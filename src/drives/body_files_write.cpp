@@ -15,10 +15,6 @@ constexpr int kMaxMoves = 3;
 // Far above the largest body, and low enough that no offset overflows.
 constexpr uint64_t kMaxFileBytes = uint64_t{1} << 44;
 
-std::string partial_path(const FileId& id) {
-  return id.path() + std::string(kPartialSuffix);
-}
-
 }  // namespace
 
 Status BodyFiles::prepare(const DrivePtr& drive, uint32_t shard) {
@@ -52,9 +48,24 @@ std::vector<const DriveEntry*> BodyFiles::drives_of(const std::vector<FileId>& f
   return out;
 }
 
+// Afterwards the partial file is open, or there is none. REQUIRES: entry.changing is held.
+Status BodyFiles::reopen_partial(Entry& entry) {
+  const PartialPtr partial = entry.partial;
+  if (partial == nullptr || partial->file != nullptr) return {};
+  runtime_.probe("drives.partial_file_reopened");
+  auto file = run_on(partial->drive, [path = partial_path(partial->id)](BlockingDisk& disk) {
+    return disk.open(path, OpenMode::kReadWrite);
+  });
+  if (file.ok()) partial->file = std::move(*file);
+  if (!file.is(Code::kNotFound)) return drives_.judge(partial->drive, file.status());
+  entry.partial.reset();  // deleted from outside
+  return {};
+}
+
 // `room`: the bytes that are known to come. REQUIRES: entry.changing is held.
 Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
                                 uint64_t room) {
+  DRUMLIN_TRY(reopen_partial(entry));
   if (entry.partial != nullptr) return {};
   DRUMLIN_ASSIGN(const DrivePtr drive,
                  drives_.choose(id, room, drives_of(std::vector(entry.siblings))));
@@ -84,7 +95,7 @@ Status BodyFiles::create_partial(Entry& entry, const FileId& id, uint32_t chunk_
   if (!drive->usable()) return {Code::kUnavailable, drive->path + " does not respond"};
   if (drive->is_system() && drives_.has_data_drives()) drive->displaced = true;
   entry.partial =
-      std::make_shared<Partial>(Partial{drive, *file, chunk_bytes, {}, runtime_.clock().now()});
+      std::make_shared<Partial>(Partial{id, drive, *file, chunk_bytes, {}, runtime_.clock().now()});
   return {};
 }
 
@@ -139,6 +150,11 @@ Status BodyFiles::admit(const FileId& id) {
   const size_t max = runtime_.buggify("drives.few_partial_files",
                                       drives_.options().max_partial_files, size_t{1}, size_t{3});
   if (entries_.size() < max || entries_.contains(id)) return {};
+  const auto is_closed = [](const auto& each) {
+    return each.second->partial != nullptr && each.second->partial->file == nullptr;
+  };
+  if (entries_.size() - static_cast<size_t>(std::ranges::count_if(entries_, is_closed)) < max)
+    return {};
   constexpr Duration kWarningInterval = 60s;
   constexpr std::string_view kWhy =
       "too many large bodies are being written at once; if that lasts, raise ulimit -n or add "
@@ -247,6 +263,7 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
 // held.
 Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content,
                           const OpenBodyFile& former, const Source& source) {
+  DRUMLIN_TRY(reopen_partial(entry));
   if (entry.partial && entry.partial->chunk_bytes != content.chunk_bytes) discard(entry, id);
   for (uint32_t number = 0; number < content.crcs.size(); ++number) {
     if (entry.partial && entry.partial->has(content, number)) continue;
@@ -286,6 +303,7 @@ Status BodyFiles::finish(const FileId& id, const Content& content, const Source&
   const Use entry(*this, id);
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
+  DRUMLIN_TRY(reopen_partial(*entry));
   const bool arrived = entry->partial && entry->partial->has_all(content);
   if (arrived && !damaged_.contains(id)) return seal(*entry, id, content);
   const Result<OpenBodyFile> found = open(id);
@@ -328,6 +346,27 @@ void BodyFiles::abandon(const FileId& id) {
   if (entry->users > 1) return;
   const Mutex::Guard guard(entry->changing);
   discard(*entry, id);
+}
+
+void BodyFiles::close_partial(const FileId& id) {
+  const Use entry(*this, id);
+  if (entry->users > 1) return;
+  const Mutex::Guard guard(entry->changing);
+  // A drive is not emptied while it has a partial file, which may never be finished.
+  if (entry->partial && drives_.is_leaving(*entry->partial->drive) && reopen_partial(*entry).ok() &&
+      entry->partial != nullptr)
+    move_partial(*entry, id).ignore();
+  const PartialPtr partial = entry->partial;
+  if (partial == nullptr || partial->file == nullptr) return;
+  // A late chunk of a complete body begins a partial file that is never finished.
+  const Result<OpenBodyFile> complete = open(id);
+  if (complete.ok() && complete->reader->trailer() && !damaged_.contains(id))
+    return discard(*entry, id);
+  // A descriptor that is opened later may not learn that one of these writes has failed.
+  const Status synced = run_on(
+      partial->drive, [file = partial->file](BlockingDisk& /*disk*/) { return file->sync(); });
+  if (!drives_.judge(partial->drive, synced).ok()) return discard(*entry, id);
+  partial->file.reset();
 }
 
 Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,

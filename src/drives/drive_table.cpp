@@ -337,7 +337,7 @@ Status DriveSet::remove(std::string_view name, bool force) {
     return refusal(drive->path + " does not respond: wait, or give its files up with --force");
   if (!drive->usable() || force) {
     forget(drive);
-    return {};
+    return check_recorded();
   }
   drive->recorded = TableRow::State::kDraining;
   changed();

@@ -81,6 +81,33 @@ TEST_F(BodyFilesTest, ANewFileIsRefusedWhileTooManyArePartial) {
   });
 }
 
+TEST_F(BodyFilesTest, AClosedPartialFileKeepsItsChunksAndNeedsNoDescriptor) {
+  max_partial_files = 1;
+  const std::string bytes = bytes_of(1, kChunk + 5);
+  run({}, [&] {
+    ASSERT_TRUE(write(id_of(1), bytes, 1).ok());
+    files->close_partial(id_of(1));
+    EXPECT_TRUE(files->admit(id_of(2)).ok());
+    EXPECT_TRUE(files->list(1)->empty());
+    EXPECT_EQ(files->read(id_of(1), 1, 0, 9)->view(), bytes.substr(kChunk));
+    ASSERT_TRUE(write(id_of(1), bytes, 0).ok());
+    files->close_partial(id_of(1));
+    ASSERT_TRUE(files->finish(id_of(1), content_of(bytes)).ok());
+    EXPECT_EQ(files->read(id_of(1), 1, 0, 9)->view(), bytes.substr(kChunk));
+  });
+}
+
+TEST_F(BodyFilesTest, ALateChunkOfACompleteBodyIsDiscardedWhenItIsClosed) {
+  const std::string bytes = bytes_of(1, kChunk + 5);
+  run({}, [&] {
+    ASSERT_TRUE(store(id_of(1), bytes).ok());
+    ASSERT_TRUE(write(id_of(1), bytes, 1).ok());
+    EXPECT_EQ(device("").body_files(), 2U);
+    files->close_partial(id_of(1));
+    EXPECT_EQ(device("").body_files(), 1U);
+  });
+}
+
 TEST_F(BodyFilesTest, WrongChunksAreRefused) {
   run({}, [&] {
     const Blob chunk("abc");

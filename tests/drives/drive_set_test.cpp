@@ -165,6 +165,23 @@ TEST_F(DriveSetTest, ADriveIsNotRemovedWhileItsFilesHaveNoRoomElsewhere) {
   });
 }
 
+TEST_F(DriveSetTest, ADrainWaitsUntilAPausedUploadHasMoved) {
+  const std::string bytes = bytes_of(1, kChunk + 5);
+  run({"/a"}, [&] {
+    ASSERT_TRUE(write(id_of(1), bytes, 0).ok());
+    files->close_partial(id_of(1));
+    ASSERT_TRUE(set->add("/b").ok());
+    ASSERT_TRUE(set->remove("/a", false).ok());
+    wait(60s);
+    EXPECT_EQ(state_of("/a"), "draining");
+    files->close_partial(id_of(1));
+    wait(60s);
+    EXPECT_EQ(state_of("/a"), "");
+    ASSERT_TRUE(write(id_of(1), bytes, 1).ok());
+    EXPECT_TRUE(files->finish(id_of(1), content_of(bytes)).ok());
+  });
+}
+
 TEST_F(DriveSetTest, ALongListingIsNoStall) {
   run(both, [&] {
     store_bodies(1, 5);
