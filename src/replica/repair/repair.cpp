@@ -345,14 +345,21 @@ Instant Repair::time_of_next_attempt() const {
 void Repair::complete_next(RepairJob job) {
   const uint32_t shard = job.shard;
   const uint64_t body = job.body.number;
+  const auto drive_changes = [this] {
+    return services_.files == nullptr ? 0 : services_.files->drives().changes();
+  };
+  const uint64_t changes = drive_changes();
   const Status here = complete(
       shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
   if (here.is(Code::kNoSpace)) services_.runtime.sleep_for(kChunkPollInterval).ignore();
   const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
-  const bool needed =
-      !groups_.at(GroupId(shard))->life().vacant() && !here.ok() && !(gone.ok() && *gone);
+  // A node with a stray copy may have handed the body over since the replicas were asked.
+  const bool needed = !groups_.at(GroupId(shard))->life().vacant() && !here.ok() &&
+                      !(gone.ok() && *gone) && !chunks_.here(shard, job.body);
   std::optional<Lack> lack;
-  if (needed && (here.is(Code::kUnavailable) || here.is(Code::kNoSpace))) {
+  // A drive that was adopted since the look for the file may have it.
+  if (needed &&
+      (here.is(Code::kUnavailable) || here.is(Code::kNoSpace) || changes != drive_changes())) {
     lack = Lack::kOverdue;
     queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
   } else if (needed) {
