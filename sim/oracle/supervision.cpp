@@ -75,12 +75,13 @@ bool Supervision::wait(const std::string& checker, const std::function<bool()>& 
   return !verdict.violated();
 }
 
-bool Supervision::repair(std::function<bool()> commands_done) {
+bool Supervision::repair(std::function<bool()> commands_done,
+                         const std::function<bool()>& is_in_vain) {
   AdvisedOperator& administrator = parts_->administrator;
   parts_->hardware.end();
   administrator.finish(std::move(commands_done));
   const bool repaired = wait(
-      "advice", [&] { return administrator.done(); },
+      "advice", [&] { return is_in_vain() || administrator.done(); },
       [&] { return "the cluster does not become healthy: " + administrator.trouble(); });
   parts_->claims.stop();
   parts_->hides_data = false;

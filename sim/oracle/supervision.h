@@ -41,7 +41,10 @@ class Supervision {
 
   // The steps of the end phase run the world, and return false after a violation.
   // The faults end, and the operator must make the cluster healthy, with `commands_done`.
-  bool repair(std::function<bool()> commands_done);
+  // `is_in_vain`: asked all the while; true if the other site keeps it from becoming healthy.
+  bool repair(
+      std::function<bool()> commands_done,
+      const std::function<bool()>& is_in_vain = [] { return false; });
   // The checks of a cluster that has converged, and whose history has been judged.
   void conclude(const std::function<bool()>& converge);
   // As Oracle::stop_judging().

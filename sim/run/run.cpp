@@ -293,9 +293,16 @@ class OneRun {
   bool end_faults() {
     if (site_clients_) site_clients_->rest();
     if ((second_ && !second_->heal()) || !first_.heal()) return false;
-    return std::ranges::all_of(sites_, [](CheckedCluster* site) {
+    return std::ranges::all_of(sites_, [this](CheckedCluster* site) {
+      // A standby needs its primary, whose core may need the other nodes for an election.
+      const auto primary_is_stuck = [&] {
+        if (site == &first_) return false;
+        first_.watch_core();
+        return first_.stuck();
+      };
       return site->supervision() == nullptr ||
-             site->supervision()->repair([site] { return site->faults().commands_done(); });
+             site->supervision()->repair([site] { return site->faults().commands_done(); },
+                                         primary_is_stuck);
     });
   }
 
