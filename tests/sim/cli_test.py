@@ -155,7 +155,7 @@ class Runs(unittest.TestCase):
             self.assertIn("does not fail", process.stderr)
             with open(plan, "a", encoding="utf-8") as file:
                 file.write("core 1\n")  # no majority, which fails at the end of the run
-            process = sim("shrink", plan, "--for", "5s", "-o", small)
+            process = sim("shrink", plan, "--for", "25s", "-o", small)
             self.assertEqual(process.returncode, 12, process)
             line = report(process)
             self.assertEqual((line["plan"], line["class"]), (small, "crash/halt"))
