@@ -41,6 +41,7 @@ Agreement::Agreement(Runtime& runtime, observe::Observer observer, const Config&
 void Agreement::set_own(const Config& config) {
   const std::vector<std::string> secrets = config.cluster_secrets();
   const std::vector<auth::Credentials> keys = config.root_keys();
+  const std::string key_ring = mine_.key_ring;
   mine_ = {config.region,
            digest_of_root_key(config.cluster_secret, keys.front()),
            auth::canonical_user_id(0, config.owner_key()),
@@ -57,6 +58,7 @@ void Agreement::set_own(const Config& config) {
     values.root = {digest_of_root_key({}, key)};
   }
   mine_.level = config.feature_level;
+  mine_.key_ring = key_ring;
 }
 
 void Agreement::infer_secrets(NodeSettings& values) const {
@@ -136,6 +138,14 @@ std::set<NodeId> Agreement::with_other_access_settings() const {
   std::set<NodeId> out;
   for (const auto& [node, values] : others_) {
     if (values.access != mine_.access) out.insert(node);
+  }
+  return out;
+}
+
+std::set<NodeId> Agreement::with_other_key_ring() const {
+  std::set<NodeId> out;
+  for (const auto& [node, values] : others_) {
+    if (values.reports_key_ring && values.key_ring != mine_.key_ring) out.insert(node);
   }
   return out;
 }

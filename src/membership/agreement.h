@@ -26,13 +26,17 @@ struct NodeSettings {
   bool one_secret_only = false;  // its release reports only region, root key and level
   std::string access = {};       // empty for the defaults, which earlier releases have
   uint32_t level = 0;
+  bool reports_key_ring = true;  // earlier releases do not
+  std::string key_ring = {};     // as encryption::Ring::fingerprint()
 
   void fields(auto& a) {
     a(region, root_key);
     if (a.more()) a(level);
     one_secret_only = !a.more(!one_secret_only);
-    if (one_secret_only) return;
-    a(owner, cluster_secret.current, cluster_secret.next, root.current, root.next, access);
+    if (!one_secret_only)
+      a(owner, cluster_secret.current, cluster_secret.next, root.current, root.next, access);
+    reports_key_ring = a.more(reports_key_ring && !one_secret_only);
+    if (reports_key_ring) a(key_ring);
   }
 };
 struct GetSettings {
@@ -55,6 +59,7 @@ class Agreement {
   void run(Cancellation& stop);
   // After a change of the secret, which a single node gets before it grows.
   void set_own(const Config& config);
+  void set_key_ring(std::string fingerprint) { mine_.key_ring = std::move(fingerprint); }
   const NodeSettings& ours() const { return mine_; }
   // Takes a node's answer.
   void hear(NodeId node, NodeSettings values);
@@ -66,6 +71,8 @@ class Agreement {
   // The nodes with other values of auth.strict, auth.own_keys or auth.account_id. These are changed
   // node by node, so a difference must not keep a node from serving.
   std::set<NodeId> with_other_access_settings() const;
+  // The nodes with another key ring, which is changed node by node too.
+  std::set<NodeId> with_other_key_ring() const;
 
   // By what each node has said last.
   SecretChange cluster_secret_change() const {

@@ -172,6 +172,7 @@ void Node::Parts::build_identity() {
         const auto seen = peer_disks->seen().find(node);
         return seen == peer_disks->seen().end() ? 0 : seen->second.run;
       });
+  agreement->set_key_ring(configured.ring.fingerprint());
 }
 
 void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voters) {

@@ -101,6 +101,20 @@ TEST_F(SecretsTest, OtherAccessSettingsAreNamedButKeepNoNodeFromServing) {
   EXPECT_EQ(among(strict, before, before).differs(), "");
 }
 
+TEST_F(SecretsTest, AnotherKeyRingIsNamedUnlessItsReleaseCannotTell) {
+  Agreement agreement = among(before, before, before);
+  EXPECT_TRUE(agreement.with_other_key_ring().empty());
+  NodeSettings earlier = agreement.ours();
+  earlier.reports_key_ring = false;
+  agreement.hear(NodeId(3), decode_plain<NodeSettings>(encode_plain(earlier), "settings").value());
+  agreement.set_key_ring("a fingerprint");
+  agreement.set_own(before);
+  EXPECT_EQ(agreement.with_other_key_ring(), std::set{NodeId(2)});
+  agreement.hear(NodeId(2),
+                 decode_plain<NodeSettings>(encode_plain(agreement.ours()), "settings").value());
+  EXPECT_TRUE(agreement.with_other_key_ring().empty());
+}
+
 TEST_F(SecretsTest, NodesAtNeighbouringStepsAgree) {
   EXPECT_EQ(among(both, before, before).differs(), "");
   EXPECT_EQ(among(before, both, both).differs(), "");

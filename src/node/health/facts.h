@@ -68,6 +68,7 @@ struct Facts {
   std::string catalogue_copy_problem;  // as CatalogueCopy::why_outdated()
   std::string settings_differ;         // as Agreement::differs()
   std::set<NodeId> other_access;       // as Agreement::with_other_access_settings()
+  std::set<NodeId> other_key_ring;     // as Agreement::with_other_key_ring()
   Duration clock_ahead{};              // of the median of all clocks
   bool clocks_agree = true;            // false: the nodes that answer have no unambiguous median
 

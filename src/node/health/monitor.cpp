@@ -176,6 +176,7 @@ void Monitor::add_peers(Facts& out) const {
   out.catalogue_copy_problem = parts_.catalogue_copy.why_outdated();
   out.settings_differ = parts_.agreement.differs();
   out.other_access = parts_.agreement.with_other_access_settings();
+  out.other_key_ring = parts_.agreement.with_other_key_ring();
   out.cluster_secret = parts_.agreement.cluster_secret_change();
   out.root_key = parts_.agreement.root_key_change();
   out.with_one_secret_only = parts_.agreement.with_one_secret_only();

@@ -262,18 +262,28 @@ void settings_differ(const Facts& facts, Findings& out) {
                  "correct the setting, and restart this node", kNotReady});
 }
 
+std::string nodes_text(const std::set<NodeId>& set) {
+  std::vector<uint64_t> nodes;
+  nodes.reserve(set.size());
+  for (const NodeId node : set)
+    nodes.push_back(node.value());
+  return fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
+}
+
+void key_rings_differ(const Facts& facts, Findings& out) {
+  if (facts.other_key_ring.empty()) return;
+  out.push_back(
+      {"encryption.key_file has other keys here than on " + nodes_text(facts.other_key_ring),
+       "an object that one node has encrypted may not be readable through another",
+       "give all nodes one file with all these keys, and restart them one at a time"});
+}
+
 void access_settings_differ(const Facts& facts, Findings& out) {
   if (facts.other_access.empty()) return;
-  std::vector<uint64_t> nodes;
-  nodes.reserve(facts.other_access.size());
-  for (const NodeId node : facts.other_access)
-    nodes.push_back(node.value());
-  out.push_back(
-      {fmt::format(
-           "auth.strict, auth.own_keys or auth.account_id is another here than on node{} {}",
-           nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", ")),
-       "a request that one node refuses may succeed on another",
-       "give all nodes the same values, and restart them one at a time"});
+  out.push_back({"auth.strict, auth.own_keys or auth.account_id is another here than on " +
+                     nodes_text(facts.other_access),
+                 "a request that one node refuses may succeed on another",
+                 "give all nodes the same values, and restart them one at a time"});
 }
 
 constexpr const char* kRepairAuditFile =
@@ -367,6 +377,7 @@ constexpr Rule kServiceRules[] = {
     {"certificate_expires", Severity::kWarning, certificate_expires},
     {"key_server_token_expires", Severity::kWarning, key_server_token_expires},
     {"access_settings_differ", Severity::kWarning, access_settings_differ},
+    {"key_rings_differ", Severity::kWarning, key_rings_differ},
     {"roles_open_to_all", Severity::kWarning, roles_open_to_all},
 };
 

@@ -258,6 +258,8 @@ std::vector<RuleCase> rule_cases() {
       {"roles_open_to_all", Outcome::kReady, [](WellNode& n) { n.facts.open_roles = {"deploy"}; }});
   out.push_back({"access_settings_differ", Outcome::kReady,
                  [](WellNode& n) { n.facts.other_access = {NodeId(2)}; }});
+  out.push_back({"key_rings_differ", Outcome::kReady,
+                 [](WellNode& n) { n.facts.other_key_ring = {NodeId(2)}; }});
   out.push_back({"cluster_secret_changing", Outcome::kHealthy,
                  [](WellNode& n) { n.facts.cluster_secret.with_both = {ids({1})}; }});
   out.push_back({"root_key_changing", Outcome::kHealthy,
