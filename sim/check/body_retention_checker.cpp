@@ -3,42 +3,9 @@
 #include <fmt/format.h>
 
 namespace drumlin::sim {
-namespace {
 
-// A replica that first learns of a body treats its last chunk as this old
-// (replica/chunks/chunks.cpp).
-constexpr Duration kAssumedAge = 1s;
-
-}  // namespace
-
-BodyRetentionChecker::BodyRetentionChecker(World& world, Cluster& cluster,
-                                           AppliedCommands& commands)
-    : world_(world), cluster_(cluster) {
-  commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
+BodyRetentionChecker::BodyRetentionChecker(Cluster& cluster) : cluster_(cluster) {
   cluster.replica_events().listen_to_bodies([this](const BodyUse& use) { on_event(use); });
-}
-
-void BodyRetentionChecker::applied(const AppliedCommands::Entry& entry) {
-  const auto& [group, index, command, reply] = entry;
-  if (const auto* const begin = get_if<shard::BeginBody>(&command.payload)) {
-    begun_[{group, index}] = {static_cast<uint32_t>(begin->node), begin->boot, world_.now()};
-  }
-  const auto* const drop = get_if<shard::DropBody>(&command.payload);
-  // The writer's own commands have a session.
-  if (drop == nullptr || command.session.node != 0) return;
-  const auto draft = begun_.find({group, shard::begun_at(drop->number)});
-  if (draft == begun_.end()) return;
-  cluster_.verdict().evaluated("drafts");
-  const auto& [node, boot, at] = draft->second;
-  const auto life = cluster_.life(node);
-  const Duration age = world_.now() - at;
-  if (life && life->boot == boot && !cluster_.was_removed(node) &&
-      age + kAssumedAge < cluster_.config(node).timers.draft_patience) {
-    cluster_.verdict().safety(
-        "drafts",
-        fmt::format("shard {}, index {}: the leader has removed a draft of node {} after {} ms",
-                    group.value(), index.value(), node, to_ms(age)));
-  }
 }
 
 void BodyRetentionChecker::on_event(const BodyUse& use) {

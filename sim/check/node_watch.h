@@ -156,6 +156,10 @@ class NodeWatch : public replica::ReplicaObserver {
     if (detached_) return;
     replica_events_.publish_body_use({BodyUse::What::kGivenUp, node_, group, body});
   }
+  void pins_ignored(const replica::PinnedBody& body, bool of_draft, NodeId node,
+                    Duration silent_for) override {
+    if (!detached_) replica_events_.publish_ignored({node_, body, of_draft, node, silent_for});
+  }
   void state_relied_on(GroupId group, LogIndex index) override {
     if (detached_) return;
     publish(What::kReliedOn, group, {}, index);

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "raft/log.h"
 #include "raft/types.h"
+#include "replica/pins/messages.h"
 
 namespace drumlin::sim {
 
@@ -51,6 +52,15 @@ struct ReplicaEvent {
   Duration waited{};
 };
 
+// As ReplicaObserver::pins_ignored().
+struct IgnoredPins {
+  NodeId leader;
+  replica::PinnedBody body;
+  bool of_draft = false;
+  NodeId node;
+  Duration silent_for{};
+};
+
 // A node's use of the chunks of a large body.
 struct BodyUse {
   enum class What : uint8_t {
@@ -77,8 +87,14 @@ class ReplicaEvents {
     for (const BodyListener& listener : body_listeners_)
       listener(use);
   }
+  using PinListener = std::function<void(const IgnoredPins&)>;
+  void listen_to_pins(PinListener listener) { pin_listener_ = std::move(listener); }
+  void publish_ignored(const IgnoredPins& ignored) const {
+    if (pin_listener_) pin_listener_(ignored);
+  }
 
  private:
+  PinListener pin_listener_;
   std::vector<Listener> listeners_;
   std::vector<BodyListener> body_listeners_;
 };

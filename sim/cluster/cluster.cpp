@@ -198,7 +198,7 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
   hooks.log = log_;
   hooks.trace = &slot.machine.trace_sink();
   if (observed_) hooks.replicas = &slot.watch;
-  hooks.router = router_watch_;
+  if (!router_watchers_.empty()) hooks.router = &router_watchers_;
   hooks.open_rocksdb = [this, &runtime, &slot](const kv::RocksOptions& options) {
     auto store = open_rocksdb(runtime, options);
     if (!store.ok()) return store;

@@ -22,6 +22,7 @@
 #include "sim/check/node_watch.h"
 #include "sim/check/quiescence_checker.h"
 #include "sim/check/raft_checker.h"
+#include "sim/check/router_watchers.h"
 #include "sim/check/verdict.h"
 #include "sim/plan/plan.h"
 #include "sim/runtime/sites.h"
@@ -78,7 +79,7 @@ class Cluster {
       std::function<std::unique_ptr<kv::Kv>(uint32_t node, std::unique_ptr<kv::Kv>)>;
   void wrap_stores(StoreWrapper wrapper) { store_wrappers_.push_back(std::move(wrapper)); }
   // From their next start on, the routers of all nodes report to `watch`.
-  void watch_routers(router::RouterObserver& watch) { router_watch_ = &watch; }
+  void watch_routers(router::RouterObserver& watch) { router_watchers_.add(watch); }
   // As SIGTERM: the process ends by itself after syncing its data. No effect if the node does not
   // run.
   void stop(uint32_t node);
@@ -326,7 +327,7 @@ class Cluster {
   std::vector<std::function<void(uint32_t)>> on_boot_;
   Instant last_boot_{};
   std::vector<StoreWrapper> store_wrappers_;
-  router::RouterObserver* router_watch_ = nullptr;
+  RouterWatchers router_watchers_;
   std::function<Calm()> calm_ = [] { return Calm(); };
   std::function<void(uint32_t)> on_acknowledged_ = [](uint32_t) {};
   std::vector<std::function<std::string(Nodes)>> conditions_;

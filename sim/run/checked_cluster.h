@@ -13,6 +13,7 @@
 #include "sim/check/freshness_checker.h"
 #include "sim/check/host_checker.h"
 #include "sim/check/known_disks_checker.h"
+#include "sim/check/pin_checker.h"
 #include "sim/check/registry_checker.h"
 #include "sim/check/state_probes.h"
 #include "sim/check/two_phase_checker.h"
@@ -66,7 +67,8 @@ class CheckedCluster {
   FaultDriver faults_{world_, plan_, cluster_};
   StateProbes states_;
   AppliedCommands commands_{cluster_};
-  BodyRetentionChecker retention_{world_, cluster_, commands_};
+  BodyRetentionChecker retention_{cluster_};
+  PinChecker pins_{plan_, cluster_, commands_};
   TwoPhaseChecker two_phase_{commands_, verdict_};
   RegistryChecker registry_{world_, plan_, cluster_, commands_};
   FragmentChecker fragments_{world_, plan_, cluster_, commands_};

@@ -45,6 +45,7 @@ NodeReport Reports::own() {
     size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime), bytes ? applied : LogIndex()};
   }
   const bool has_damage = parts_.replicas.repair().has_damage();
+  parts_.replicas.refresh_coding_report();
   // No wait from here on, so that the members are those of this version.
   const replica::Space& space = parts_.replicas.space();
   NodeReport out;

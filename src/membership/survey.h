@@ -58,9 +58,11 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0)) a(boot_id);
-    if (a.more(!sizes.empty() || boot != 0)) a(sizes);
-    if (a.more(boot != 0)) a(boot, admitted, just_admitted);
+    const bool refills = !coding.refilling.empty();
+    if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || refills)) a(boot_id);
+    if (a.more(!sizes.empty() || boot != 0 || refills)) a(sizes);
+    if (a.more(boot != 0 || refills)) a(boot, admitted, just_admitted);
+    if (a.more(refills)) a(coding.refilling);
   }
 };
 struct GetReport {

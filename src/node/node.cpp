@@ -79,6 +79,8 @@ router::Settings router_settings(const Config& config, const ConfiguredFiles& fi
           .key_server = files.key_server.get(),
           .bucket_partitions = config.bucket_partitions,
           .users = user_settings(config),
+          .reader_patience = config.timers.reader_patience,
+          .draft_patience = config.timers.draft_patience,
           .watch = hooks.router};
 }
 
@@ -393,7 +395,7 @@ void Node::Parts::start() {
                                         *shard_logs,
                                         {self, *updater, *reports, *replicas, *monitor, costs},
                                         {self, *updater, *reports, *monitor, costs},
-                                        {self, *data, *replicas, *monitor, costs},
+                                        {self, *data, *replicas, *reports, *monitor, costs},
                                         {self, *data, *replicas, *completeness},
                                         {*registry, *reports, *replacement, *recovery},
                                         {config, *remotes, audit.get()},

@@ -209,7 +209,8 @@ Status Applier::apply_on(const kv::View& view, kv::Access access, const raft::En
   applied.changes.clear();  // the write can reuse their memory
   DRUMLIN_TRY(services_.kv.write(batch, access));
   reply = std::move(applied.reply);
-  effects = {std::move(applied.gone), std::move(applied.coded), written, deleted};
+  effects = {std::move(applied.gone), std::move(applied.coded), written, deleted,
+             applied.held_for_readers};
   // Reported before the reply: after a crash the kv may hold this entry although no client got one.
   if (services_.watch != nullptr) {
     services_.watch->applied(group_, entry.index, entry.term, command, reply);

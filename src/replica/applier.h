@@ -70,6 +70,7 @@ class Applier {
     std::vector<uint64_t> coded;  // those whose copies it replaced by fragments
     size_t objects_written = 0;
     size_t objects_deleted = 0;
+    bool held_for_readers = false;
     bool unlocked = false;  // it has ended a transaction, and unlocked its keys
   };
   // Of the last try_apply() or apply().

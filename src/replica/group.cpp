@@ -19,8 +19,6 @@ constexpr size_t kEntriesPerRun = 64;
 constexpr size_t kBytesPerTurn = 4u << 20;
 // An expiry that is this late has probably met a lock.
 constexpr Duration kExpiryPatience = 200ms;
-// For this long the end of a conversion is proof enough that its fragments exist.
-constexpr Duration kFreshCoding = 5s;
 
 // The transaction's client has its answer by then.
 bool ends_transaction(std::string_view command) {
@@ -554,9 +552,8 @@ void Group::tell_bodies(const raft::Entry& entry, const Applier::Effects& effect
   for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
     bodies->used(shard, body, entry.index <= recovered_);
   if (!effects.gone.empty()) bodies->gone(shard, effects.gone);
-  if (effects.coded.empty()) return;
-  const Duration age = services_.runtime.clock().wall() - applier_->time().date;
-  bodies->coded(shard, effects.coded, entry.index <= recovered_ || age > kFreshCoding);
+  if (effects.held_for_readers) bodies->held(shard);
+  if (!effects.coded.empty()) bodies->coded(shard, effects.coded);
 }
 
 // Only the leader counts changes, so that each counts once in the cluster.

@@ -15,6 +15,8 @@
 
 namespace drumlin::replica {
 
+struct PinnedBody;
+
 class ReplicaObserver {
  public:
   virtual ~ReplicaObserver() = default;
@@ -69,6 +71,10 @@ class ReplicaObserver {
   virtual void body_read(GroupId group, uint64_t body) = 0;
   // The chunks of a body that is gone are about to be removed, because they have no reader.
   virtual void body_unread(GroupId group, uint64_t body) = 0;
+  // The node, as the leader, is about to remove a held body or a draft without an answer of `node`.
+  // 0: it disregards all nodes, because space is short.
+  virtual void pins_ignored(const PinnedBody& /*body*/, bool /*of_draft*/, NodeId /*node*/,
+                            Duration /*silent_for*/) {}
   // Files or entries of the log are about to be removed on the word of the state after `index`, so
   // a restart must not begin with an earlier state.
   virtual void state_relied_on(GroupId /*group*/, LogIndex /*index*/) {}

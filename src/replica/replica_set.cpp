@@ -37,7 +37,8 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       balancer_(services, groups_, outbox_),
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
-      upkeep_(services, groups_, space_, health_, chunks_, repair_),
+      leftovers_(services, groups_, space_, health_),
+      upkeep_(services, groups_, space_, leftovers_, chunks_, repair_),
       gate_(services, chunks_, repair_),
       proof_(services, groups_, chunks_, repair_, upkeep_),
       strays_(services, groups_, chunks_, proof_),
@@ -85,6 +86,7 @@ void ReplicaSet::start() {
   services_.runtime.spawn("sweep", [this] { sweep(); });
   services_.runtime.spawn("compaction", [this] { compaction_.run(stopping_); });
   services_.runtime.spawn("chunks", [this] { upkeep_.run(stopping_); });
+  services_.runtime.spawn("leftovers", [this] { leftovers_.run(stopping_); });
   services_.runtime.spawn("repair", [this] { repair_.run(stopping_); });
   services_.runtime.spawn("scrub", [this] { scrub_.run(stopping_); });
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
@@ -111,7 +113,8 @@ void ReplicaSet::start_files() {
                       id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
                                    : coder_->fragment_damaged(id.shard);
                     }});
-  upkeep_.set_fragment_check([this](uint32_t shard) { return coder_->fragments_suffice(shard); });
+  upkeep_.set_fragment_checks({std::bind_front(&Coder::has_all_fragments, coder_.get()),
+                               std::bind_front(&Coder::fragments_suffice, coder_.get())});
   coder_->start();
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
@@ -126,6 +129,10 @@ size_t ReplicaSet::shards_with_unproven_files() const {
 
 CodingReport ReplicaSet::coding_without(NodeId node) const {
   return coder_ == nullptr ? CodingReport() : coder_->without(node);
+}
+
+void ReplicaSet::refresh_coding_report() {
+  if (coder_ != nullptr) coder_->refresh_epochs();
 }
 
 CodingReport ReplicaSet::coding_report() const {
@@ -241,7 +248,7 @@ Result<Blob> ReplicaSet::read_cached(Runtime& runtime, const bodies::BodyKey& bo
   const bool chunk = body.generation == bodies::BodyKey::kChunks;
   if (chunk && groups_.at(GroupId(body.shard))->life().set_aside_anywhere())
     return Status(Code::kWouldBlock);
-  if (chunk) chunks_.note_reader(body.shard, body.index, runtime.clock().now());
+  if (chunk) chunks_.readers().note_read(body.shard, body.index, runtime.clock().now());
   Result<Blob> bytes = Status(Code::kWouldBlock);
   if (chunk && services_.files != nullptr)
     bytes =

@@ -160,8 +160,10 @@ class ReplicaSet : public LocalReplicas, private Loop {
   // The chunks of large bodies on this node.
   Chunks& chunk_store() { return chunks_; }
   ChunkUpkeep& chunk_upkeep() { return upkeep_; }
+  bool uses_coding() const { return services_.cluster.coding().changes != 0; }
   // Of the shards that this node leads.
   CodingReport coding_report() const;
+  void refresh_coding_report();  // as Coder::refresh_epochs()
   // The shards of which this node may have copies or fragments that their holders lack.
   size_t shards_with_unproven_files() const;
   CodingReport coding_without(NodeId node) const;  // as Coder::without()
@@ -214,6 +216,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   LeaderBalancer balancer_;
   Chunks chunks_;
   Repair repair_;
+  LeftoverRemover leftovers_;
   ChunkUpkeep upkeep_;
   Gate gate_;
   CopyProof proof_;

@@ -63,9 +63,9 @@ struct Options {
   // How long a shard's preferred leader must have been healthy before it takes over; 0: never.
   Duration leader_balance = 30s;
   Duration audit = 60s;  // interval of audits; 0: none
-  // How long chunks of a deleted body stay for clients that read it.
+  // How long the pins of a silent node are waited for: on deleted versions, and on drafts.
   Duration reader_patience = 60s;
-  Duration draft_patience = 1h;  // after which a draft without new chunks is dropped
+  Duration draft_patience = 1h;
   Duration leftovers = 30s;      // interval at which unfinished work of clients is removed
   shard::FeedLimits feeds = {};  // what is kept of the changes of followed buckets
   Duration scrub = 24h * 7;      // interval of scrubs; 0: none

@@ -1,7 +1,9 @@
 // The parts of the router. Internal to the room.
 #pragma once
 
+#include "router/backup/backup_reads.h"
 #include "router/backup/requests.h"
+#include "router/backup/restore_drafts.h"
 #include "router/body_budget.h"
 #include "router/bucket_access.h"
 #include "router/buckets/key_uses.h"
@@ -48,6 +50,9 @@ struct Router::Parts {
   ChunkClient chunks;
   RemoteRequests remote_requests;  // a handler
   BodyReader bodies;
+  BodyPins pins;
+  BackupReads backup_reads;
+  RestoreDrafts restore_drafts;
   Buckets buckets;
   Users users;
   Quotas quotas;

@@ -12,7 +12,7 @@ RemoteStore::RemoteStore(Runtime& runtime, Router& router)
       router_(router),
       parts_(*router.parts_),
       access_(runtime, policies_, parts_.access),
-      objects_(access_, parts_.shards, parts_.bodies, parts_.encryptor, parts_.expiry,
+      objects_(access_, parts_.shards, parts_.bodies, parts_.pins, parts_.encryptor, parts_.expiry,
                parts_.remote_requests) {}
 
 template <typename Request>

@@ -32,7 +32,10 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
            }),
       transactions(runtime, observer, origin, shards, local, levels),
       chunks(runtime, observer.metrics, table.replicas, local, nodes),
-      bodies(runtime, shards, chunks, remote_requests),
+      bodies(runtime, shards, chunks, remote_requests, levels),
+      pins(runtime, origin.node, settings.watch),
+      backup_reads(runtime.clock(), settings.reader_patience),
+      restore_drafts(runtime.clock(), pins, settings.draft_patience),
       buckets(runtime, observer, shards, settings),
       users(runtime, observer, shards, settings.users, settings.watch),
       quotas(runtime, observer, shards, buckets, users),
@@ -44,20 +47,25 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       indexes(runtime, observer, shards),
       body_bytes(settings.body_bytes, settings.body_bytes_per_user),
       access(runtime, shards, buckets, quotas),
-      object_requests(access, shards, bodies, encryptor, expiry, remote_requests),
-      large_requests(runtime, origin, access, shards, chunks, bodies, local, encryptor, expiry,
-                     settings.chunk_bytes, stopping),
+      object_requests(access, shards, bodies, pins, encryptor, expiry, remote_requests),
+      large_requests(runtime, origin, access, shards, chunks, bodies, pins, local, encryptor,
+                     expiry, settings.chunk_bytes, stopping),
       list_requests(runtime, store, access, shards, expiry, levels),
       bucket_requests(runtime, access, shards, buckets, levels),
       transaction_requests(runtime, store, access, shards, nodes, buckets, transactions,
                            large_requests, encryptor, levels),
       change_requests(access, buckets, levels, feeds, consumers, indexes),
-      backup_requests{runtime,   origin,    shards, chunks, bodies, buckets,
-                      consumers, encryptor, levels, store,  cuts},
+      backup_requests{runtime,   origin, shards, chunks, bodies, buckets,      consumers,
+                      encryptor, levels, store,  cuts,   pins,   backup_reads, restore_drafts},
       frontend_requests(runtime, local, levels, buckets, users, body_bytes),
       key_uses(runtime, local, shards, stopping) {
   nodes.serve<GetOpenTransactions>(
       [this](const GetOpenTransactions&) { return transactions.open(); });
+  nodes.serve<replica::AskPins>([this](const replica::AskPins& request) {
+    backup_reads.end_abandoned();
+    restore_drafts.end_abandoned();
+    return pins.answer(request);
+  });
   nodes.serve<GetPeers>([&nodes](const GetPeers&) { return PeerList{nodes.peers()}; });
 }
 
@@ -151,6 +159,10 @@ Backlogs& Router::backlogs() {
 
 ChunkClient& Router::chunks() {
   return parts_->chunks;
+}
+
+BodyPins& Router::pins() {
+  return parts_->pins;
 }
 
 BodyReader& Router::bodies() {

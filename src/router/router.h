@@ -26,6 +26,7 @@ class Nodes;
 namespace drumlin::router {
 
 class Backlogs;
+class BodyPins;
 class BodyReader;
 class Buckets;
 class ChunkClient;
@@ -51,6 +52,7 @@ class Router : public store::Store {
   Buckets& buckets();
   Backlogs& backlogs();
   ChunkClient& chunks();
+  BodyPins& pins();
   BodyReader& bodies();
   ShortCuts& cuts();
   SiteGate& site();

@@ -29,6 +29,8 @@ struct Settings {
   encryption::KeyServer* key_server = nullptr;
   uint32_t bucket_partitions = 0;  // of new buckets; 0: by the number of nodes
   store::UserSettings users = {};
+  Duration reader_patience = 60s;   // for a backup that sends nothing
+  Duration draft_patience = 1h;     // and for a restore
   RouterObserver* watch = nullptr;  // simulation only
 };
 

@@ -32,7 +32,8 @@ class OwnerList {
         }));
     DRUMLIN_TRY(rows_.each<shard::ObjectRecord>(
         keys_.all_held(), [&](const std::string& row, Reader rest, const auto& held) {
-          add(row, rest.u64_be(), "", ", a deleted object that waits for a backup", held);
+          add(row, rest.u64_be(), "", ", a deleted object that waits for a backup or a reader",
+              held);
           return Status();
         }));
     DRUMLIN_TRY(rows_.each<shard::Prepared>(

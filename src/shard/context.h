@@ -37,8 +37,9 @@ struct BodyEffect {
 struct Applied {
   std::string reply;  // encode(Reply)
   std::vector<BodyEffect> bodies;
-  std::vector<uint64_t> gone;   // numbers of large bodies that no object or part has any more
-  std::vector<uint64_t> coded;  // those whose whole copies were replaced by fragments
+  std::vector<uint64_t> gone;     // numbers of large bodies that no object or part has any more
+  std::vector<uint64_t> coded;    // those whose whole copies were replaced by fragments
+  bool held_for_readers = false;  // a deleted version waits for the leader to release it
   std::vector<Change> changes;
   std::vector<std::string> reshaped;  // buckets whose BucketItem (site/items.h) may have changed
   bool has_events = false;            // of feeds (shard/feed/apply.h)

@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 26> kFeatures = {
+inline constexpr std::array<std::string_view, 27> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -47,6 +47,7 @@ inline constexpr std::array<std::string_view, 26> kFeatures = {
     "several nodes on a host",
     "members that are disks",
     "owners of remotes, and sites that remember their partners",
+    "deleted objects that stay for their readers",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
@@ -99,14 +100,16 @@ inline constexpr uint32_t kEventOrigins = 25;  // and events that travel to a st
 inline constexpr uint32_t kRechecks = 25;      // of destinations, after unanswered requests
 inline constexpr uint32_t kDoubts = 25;        // rows for the changes that no version shows
 inline constexpr uint32_t kTierEtags = 25;
-inline constexpr uint32_t kRemoteAbilities = 25;  // temporary keys, no tags, tiers with versions
-inline constexpr uint32_t kStagedMoves = 25;      // to tiers, at a standby
-inline constexpr uint32_t kJoinedCreations = 25;  // of buckets: the reply says who came second
-inline constexpr uint32_t kFirstSettings = 25;    // of a bucket, in the command that creates it
-inline constexpr uint32_t kCheckedDeletes = 25;   // of users, groups and policies
-inline constexpr uint32_t kGroupIds = 25;         // that outlast a rename
-inline constexpr uint32_t kNotices = 25;          // of tiers and replication, and removed tags
-inline constexpr uint32_t kRulesWithoutKms = 25;  // of replication
+inline constexpr uint32_t kRemoteAbilities = 25;   // temporary keys, no tags, tiers with versions
+inline constexpr uint32_t kStagedMoves = 25;       // to tiers, at a standby
+inline constexpr uint32_t kJoinedCreations = 25;   // of buckets: the reply says who came second
+inline constexpr uint32_t kFirstSettings = 25;     // of a bucket, in the command that creates it
+inline constexpr uint32_t kCheckedDeletes = 25;    // of users, groups and policies
+inline constexpr uint32_t kGroupIds = 25;          // that outlast a rename
+inline constexpr uint32_t kNotices = 25;           // of tiers and replication, and removed tags
+inline constexpr uint32_t kRulesWithoutKms = 25;   // of replication
+inline constexpr uint32_t kPins = 26;              // replica/pins/messages.h
+inline constexpr uint32_t kRenewedCreations = 26;  // of buckets, after a fail-back
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

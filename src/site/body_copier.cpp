@@ -18,10 +18,9 @@ constexpr uint64_t kBytesInFlight = uint64_t{48} << 20U;
 constexpr uint64_t kWindows = 3;  // so many large bodies share them
 constexpr size_t kRequestsAtOnce = 64;
 constexpr size_t kChunksOfWindow = 32;
-// A draft that gets no chunk for longer is given up anyway.
 constexpr Duration kChunkTimeout = 30s;
 
-// A draft that waits long for its share of a small budget would be given up.
+// A request that waits long for its share of a small budget would time out.
 uint64_t bytes_in_flight(uint64_t bytes_per_s) {
   return std::clamp<uint64_t>(bytes_per_s == 0 ? UINT64_MAX : bytes_per_s, kRequestsAtOnce,
                               kBytesInFlight);
@@ -89,9 +88,12 @@ Status BodyCopier::copy(uint32_t shard, const shard::SourcePart& source, const s
       std::clamp(source.stored_bytes, in_flight_ / kRequestsAtOnce, in_flight_ / kWindows);
   DRUMLIN_TRY(bytes_.acquire(weight, kNever, &s_.ended));
   const router::Origin& origin = s_.c.origin;
+  router::BodyPins::Lookup lookup = s_.c.pins.begin_lookup(shard);
   const auto begun =
       s_.write(shard, shard::BeginCopy{s_.revision(), origin.node.value(), origin.boot});
   shard::LargeBody body{begun.ok() ? begun->version : 0, 0, source.part.chunk_bytes, {}};
+  const store::Pin pin = begun.ok() ? s_.c.pins.pin_draft(lookup, body.number) : nullptr;
+  lookup.reset();
   Status copied = begun.ok() ? fill(shard, source, label, body) : begun.status();
   bytes_.release(weight);
   // If this fails, the leader drops the draft later.

@@ -10,6 +10,7 @@
 
 #include "router/ask_shard.h"
 #include "router/cut/short_cut.h"
+#include "router/objects/body_pins.h"
 #include "router/objects/body_reader.h"
 #include "router/objects/chunk_client.h"
 #include "router/site_gate.h"
@@ -31,6 +32,7 @@ struct Context {
   router::ShardClient& shards;
   router::ChunkClient& chunks;
   router::BodyReader& bodies;
+  router::BodyPins& pins;
   router::ShortCuts& cuts;
   router::SiteGate& gate;
   const replica::LocalReplicas& local;

@@ -83,7 +83,7 @@ Site::Site(Runtime& runtime, observe::Observer observer, router::Origin origin,
            router::Router& router, const replica::LocalReplicas& local, Settings settings)
     // NOLINTNEXTLINE(modernize-make-unique): an aggregate that cannot be moved
     : context_(new Context{runtime, observer, origin, router.shards(), router.chunks(),
-                           router.bodies(), router.cuts(), router.site(), local,
+                           router.bodies(), router.pins(), router.cuts(), router.site(), local,
                            std::move(settings)}),
       partner_(std::make_unique<PartnerClient>(*context_)) {}
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -163,6 +164,9 @@ struct PutObject {
   encryption::EncryptionRequest encryption = {};
 };
 
+// Keeps a large body readable for as long as a copy of this exists, also if its object is deleted.
+using Pin = std::shared_ptr<const void>;
+
 struct GotObject {
   bool found = false;
   uint64_t version = 0;  // of the object; if not found, of the last delete in its shard (0: none)
@@ -180,6 +184,7 @@ struct GotObject {
   // for all earlier bytes. Without a range: all parts, with their checksums. See ReadBody.
   uint32_t shard = 0;
   std::vector<shard::ObjectPart> parts;
+  Pin pin = {};  // whoever reads the parts must keep it
   // If the bucket has versions: the one that was found. A delete marker is not `found`, but has a
   // date.
   std::optional<shard::NamedVersion> named = {};

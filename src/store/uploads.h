@@ -61,7 +61,7 @@ struct EndBody {
 };
 
 // Bytes of a part of an object (GotObject::parts), starting at `first`: at least one, at most
-// `count`, which must not be 0. kNotFound: the object was deleted long ago.
+// `count`, which must not be 0. kNotFound: it is deleted, and GotObject::pin was overridden.
 struct ReadBody {
   using Answer = Blob;
   uint32_t shard = 0;

@@ -16,6 +16,7 @@ foreach(name IN ITEMS boto3 awscli bad_input conditional startup help names fail
 endforeach()
 clients_test(queues queues)
 clients_test(hosts hosts)
+clients_test(downloads downloads)
 clients_test(widening widening)
 clients_test(append append Appends)
 clients_test(append_under_kills append UnderKills)

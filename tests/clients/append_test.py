@@ -3,6 +3,7 @@
 import base64
 import collections
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import random
@@ -24,7 +25,11 @@ from growing import admin  # isort: skip
 
 
 def stored_bytes(folder: str | pathlib.Path) -> int:
-    return sum(path.stat().st_size for path in pathlib.Path(folder).rglob("*") if path.is_file())
+    total = 0
+    for path in pathlib.Path(folder).rglob("*"):
+        with contextlib.suppress(FileNotFoundError):  # the node deletes files meanwhile
+            total += path.stat().st_size if path.is_file() else 0
+    return total
 
 
 def versions_in(world: World, bucket: str) -> list[Json]:

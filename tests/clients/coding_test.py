@@ -11,7 +11,7 @@ import unittest
 
 from with_api import call_api
 from with_files import (
-    KIB, MIB, QUICK, SMALL_CHUNKS, WithFiles, await_coding, body_files, is_fragment, metric,
+    KIB, MIB, QUICK, SMALL_CHUNKS, WithCoding, ask, await_coding, is_fragment, metric,
 )
 from world import BINARY, World
 
@@ -20,27 +20,6 @@ from growing import admin, await_rest, join, view, wait_until  # isort: skip
 STRIPE = 4 * 32 * KIB
 # Around a chunk and around a stripe of 4+2, and with several stripes of 8+3.
 SIZES = (16 * KIB + 1, 32 * KIB, STRIPE - 1, STRIPE, STRIPE + 1, 5 * STRIPE + 12345)
-
-
-class WithCoding(WithFiles):
-    def files(self) -> list[pathlib.Path]:
-        directories = [node.data for node in self.world.nodes]
-        # A node that has joined keeps its data one level down.
-        return body_files(*directories, *(os.path.join(each, "node-1") for each in directories))
-
-    def await_fragments(self, count: int) -> None:
-        """Nothing else may be left: no whole copy, and no fragment of an earlier scheme."""
-
-        def holds() -> bool:
-            files = self.files()
-            return len(files) == count and all(map(is_fragment, files))
-
-        wait_until(f"the nodes have {count} fragments and no copies", holds)
-
-    def convert(self, scheme: str) -> str:
-        said = admin(self.world.nodes[0], "coding", scheme, "--now").stdout
-        self.assertIn("All large bodies are converted", said)
-        return said
 
 
 class Cost(WithCoding):
@@ -249,6 +228,17 @@ class Clients(WithCoding):
 
 
 class Changes(WithCoding):
+    def test_a_node_that_has_returned_is_no_longer_named(self) -> None:
+        self.start(World(3, QUICK | SMALL_CHUNKS))
+        self.put(STRIPE)
+        self.convert("4+2")
+        self.stop(self.world.nodes[2])
+        self.put(STRIPE)  # too young to be coded
+        wait_until("the node is named", lambda: "node 3 does not answer" in ask(self.world, "/v1/coding")["problem"])
+        self.start_again(self.world.nodes[2])
+        wait_until("nothing keeps bodies from being coded", lambda: not ask(self.world, "/v1/coding")["problem"])
+        self.done()
+
     def test_a_join_a_drain_and_other_schemes(self) -> None:
         self.start(World(6, QUICK | SMALL_CHUNKS))
         nodes = self.world.nodes

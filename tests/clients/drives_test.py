@@ -69,6 +69,28 @@ class Failures(WithDrives):
             if ended.wait(0.02):
                 return
 
+    def test_the_fragments_of_a_replaced_drive_are_not_counted_until_they_are_back(self) -> None:
+        node = self.start_nodes(3, 1)
+        admin(node, "coding", "4+2", "--now")
+        self.await_files(node, 2 * len(SIZES))
+        for _ in range(3):
+            await_coding(self.world, degraded_bodies=0)
+            self.assertFalse(ask(self.world, "/v1/drives")["refilling"])
+            admin(node, "drive", "remove", "--force", node.drives[0])
+            shutil.rmtree(node.drives[0])
+            os.mkdir(node.drives[0])
+            admin(node, "drive", "add", node.drives[0])
+
+            def is_called_complete() -> bool:
+                coding = ask(self.world, "/v1/coding", 1)
+                counted = coding["uncounted_shards"] == 0 and coding["degraded_bodies"] == 0
+                return counted or not ask(self.world, "/v1/drives")["refilling"]
+
+            wait_until("a status says that the fragments are back", is_called_complete)
+            self.assertEqual(len(body_files(node.data, *node.drives)), 2 * len(SIZES))
+            wait_until("the node has refilled", lambda: not ask(self.world, "/v1/drives")["refilling"])
+        self.done()
+
     def test_a_drive_is_wiped_under_load_and_replaced(self) -> None:
         node = self.start_nodes(3, 2)
         self.assertEqual(body_files(node.data), [])

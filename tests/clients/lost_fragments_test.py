@@ -12,9 +12,9 @@ import unittest
 
 import botocore.exceptions
 
-from coding_test import STRIPE, WithCoding
+from coding_test import STRIPE
 from with_api import call_api
-from with_files import KIB, QUICK, SMALL_CHUNKS, await_coding, body_files, is_fragment
+from with_files import KIB, QUICK, SMALL_CHUNKS, WithCoding, await_coding, body_files, is_fragment
 from with_grown import WithGrown, section
 from world import BINARY, World
 

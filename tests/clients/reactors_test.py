@@ -34,7 +34,11 @@ def flip_in_bodies(world: World, piece: bytes) -> int:
     hits = 0
     data = pathlib.Path(world.nodes[0].data)
     for path in (*data.glob("segments/*"), *data.glob("large/*/*")):
-        if (at := path.read_bytes().find(piece)) >= 0:
+        try:
+            at = path.read_bytes().find(piece)
+        except FileNotFoundError:  # of an object that another test has deleted
+            continue
+        if at >= 0:
             with path.open("r+b") as file:
                 file.seek(at)
                 file.write(bytes([piece[0] ^ 1]))

@@ -136,6 +136,19 @@ class Objects(WithTiers):
         time.sleep(11)  # longer than a node caches where a body is
         self.assertTrue(whole.read() == large)
 
+    def test_a_download_outlasts_the_move_and_the_deletion_of_its_object(self) -> None:
+        self.start_with_tier()
+        large = content(1, 40 * MIB)
+        self.s3.put_object(Bucket="data", Key="k", Body=large)
+        download = self.s3.get_object(Bucket="data", Key="k")["Body"]
+        self.set_rules(move_to("COLD"))
+        self.await_stored(1)
+        wait_for("the local space returns", lambda: used_mib(self.world) <= 2)
+        self.s3.delete_object(Bucket="data", Key="k")
+        time.sleep(4)  # twice the delay of deletions in the tier
+        self.assertTrue(download.read() == large)
+        self.await_empty_tier()
+
     def test_older_and_locked_versions_and_a_second_tier(self) -> None:
         self.start_with_tier()
         self.add("tier", "COLDER", self.minio, "cold/deep")

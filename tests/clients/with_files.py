@@ -1,6 +1,7 @@
 """For the tests of drives and erasure coding: the body files of nodes, and what nodes report."""
 
 import json
+import os
 import pathlib
 import random
 import typing
@@ -9,7 +10,7 @@ import unittest
 from with_api import at_newest_level, call_api
 from world import World, cluster
 
-from growing import Json, wait_until  # isort: skip
+from growing import Json, admin, wait_until  # isort: skip
 
 KIB = 1 << 10
 MIB = 1 << 20
@@ -100,3 +101,24 @@ class WithFiles(unittest.TestCase):
         for node in nodes:
             node.start()
         self.world.cluster.wait_ready(nodes=list(nodes))
+
+
+class WithCoding(WithFiles):
+    def files(self) -> list[pathlib.Path]:
+        directories = [node.data for node in self.world.nodes]
+        # A node that has joined keeps its data one level down.
+        return body_files(*directories, *(os.path.join(each, "node-1") for each in directories))
+
+    def await_fragments(self, count: int) -> None:
+        """Nothing else may be left: no whole copy, and no fragment of an earlier scheme."""
+
+        def holds() -> bool:
+            files = self.files()
+            return len(files) == count and all(map(is_fragment, files))
+
+        wait_until(f"the nodes have {count} fragments and no copies", holds)
+
+    def convert(self, scheme: str) -> str:
+        said = admin(self.world.nodes[0], "coding", scheme, "--now").stdout
+        self.assertIn("All large bodies are converted", said)
+        return said

@@ -136,10 +136,13 @@ TEST(WireBytes, OfMembership) {
       membership::Addresses{{}, {{NodeId(2), {3, 4, {"host", 5, 6, 7}}}}},
       std::string(rpc::ClusterId().size(), '\0') + u64(2, 3, 4) + text("host") + u16(5, 6, 7));
   const std::string earlier_settings = text("region") + text("key") + u32(16);
+  const std::string without_ring = earlier_settings + text("owner") + text("a") + text("b") +
+                                   text("c") + text("d") + text("strict");
   expect_answer<membership::GetSettings>(
-      {"region", "key", "owner", {"a", "b"}, {"c", "d"}, false, "strict", 16},
-      earlier_settings + text("owner") + text("a") + text("b") + text("c") + text("d") +
-          text("strict"));
+      {"region", "key", "owner", {"a", "b"}, {"c", "d"}, false, "strict", 16, false}, without_ring);
+  expect_answer<membership::GetSettings>(
+      {"region", "key", "owner", {"a", "b"}, {"c", "d"}, false, "strict", 16, true, "ring"},
+      without_ring + text("ring"));
   EXPECT_TRUE(
       decode_plain<membership::NodeSettings>(earlier_settings, "settings")->one_secret_only);
 
@@ -148,7 +151,7 @@ TEST(WireBytes, OfMembership) {
   const std::string earlier_report = u64(1, 2, 3, 4) + u8(1) + u32(5, 1) + u64(6) + u32(1, 7) +
                                      u64(8) + u32(1) + u64(1) + u32(1) + u64(2) + u8(1) + u64(9) +
                                      u8(1);
-  report.coding = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, {{NodeId(2), 13}}, "problem"};
+  report.coding = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, {{NodeId(2), 13}}, "problem", {}};
   report.unusable_drives = 14;
   report.stray_shards = 15;
   report.lost_bodies = 16;

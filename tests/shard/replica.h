@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/hash/digest.h"
+#include "shard/feed/rows.h"
 #include "shard/invariants/lock_holders.h"
 #include "shard/large/parts.h"
 #include "shard/query.h"
@@ -77,6 +78,12 @@ struct Replica {
   template <typename T>
   Reply run(T payload, Session session = {}, WallTime time = {}) {
     return apply(command_of(std::move(payload), session, time));
+  }
+  // Releases the held bodies that no backup or standby needs, as a leader does without readers.
+  void release_held(WallTime time = {}) {
+    const auto unneeded = held_to_release(kv, shard.keys(), shard.site(), UINT64_MAX).value();
+    for (const ReleaseHeld& each : unneeded)
+      run(each, {}, time);
   }
   void open_row(uint64_t incarnation = kIncarnation) {
     ASSERT_EQ(run(row(incarnation)).code, Code::kOk);

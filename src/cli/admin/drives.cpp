@@ -39,7 +39,8 @@ void print_drives(const json::object& node) {
   }
   if (node.at("moving_files").as_bool()) fmt::print("Files are moving between the drives.\n");
   if (node.at("refilling").as_bool())
-    fmt::print("The node looks for copies that it lacks, and fetches them from other nodes.\n");
+    fmt::print(
+        "The node looks for copies and fragments that it lacks, and gets them from other nodes.\n");
   if (const uint64_t bodies = count_in(node, "bodies_in_segments"); bodies > 0)
     fmt::print("{} large bodies are still to move from segments to files.\n", bodies);
   fmt::print("{}", warnings_of(node));

@@ -46,6 +46,7 @@ struct DriveAdmin : LocalNode {
 
   const DataDirectory& data;
   replica::ReplicaSet& replicas;
+  membership::Reports& reports;
   const health::Monitor& monitor;
   Costs costs;
 };

@@ -29,6 +29,14 @@ void count_files(const DriveAdmin& parts, const drives::DrivePtr& drive, boost::
   out["file_bytes"] = bytes;
 }
 
+// Only the leaders know which fragments a node should have.
+bool is_refilling(const DriveAdmin& parts) {
+  if (!parts.replicas.chunk_upkeep().up_to_date() || parts.replicas.repair().fetching())
+    return true;
+  return parts.replicas.uses_coding() &&
+         parts.reports.survey().coding().refilling.contains(parts.config.id);
+}
+
 boost::json::object drives_json(const DriveAdmin& parts, bool with_files) {
   boost::json::array list;
   for (const drives::DrivePtr& drive : std::vector(parts.data.drives->all())) {
@@ -40,7 +48,7 @@ boost::json::object drives_json(const DriveAdmin& parts, bool with_files) {
   return {{"node", parts.config.id.value()},
           {"drives", std::move(list)},
           {"moving_files", !replicas.files_in_place()},
-          {"refilling", !replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching()},
+          {"refilling", is_refilling(parts)},
           {"bodies_in_segments", replicas.chunk_upkeep().bodies_in_rows()},
           {"warnings",
            boost::json::value_from(health::warnings_of(parts.monitor.conditions(), "drive"))}};

@@ -414,11 +414,11 @@ TIMER("timers.audit_ms", Duration, audit, replica::Options().audit,
     "Time between [comparisons of a shard's replicas](DATA.md#replicas-that-differ), which "
     "happen only after writes. 0: never.")
 TIMER("timers.reader_patience_ms", Duration, reader_patience, replica::Options().reader_patience,
-    "How long the chunks of a deleted large object are kept for running reads. Ignored while "
-    "disk space is low.")
+    "How long a deleted large object stays for the [downloads](LIMITS.md) of a node that does not "
+    "answer. Otherwise its files go within a sixth of this after the last download.")
 TIMER("timers.draft_patience_ms", Duration, draft_patience, replica::Options().draft_patience,
-    "A large upload that receives no data for this long is removed; at once if the receiving "
-    "node has restarted. Later uploads through that node can extend this up to 24 times.")
+    "How long the bytes of an unfinished large upload stay if the receiving node does not answer, "
+    "or if a restore sends nothing. They go at once if that node has restarted.")
 TIMER("timers.leftovers_ms", Duration, leftovers, replica::Options().leftovers,
     "Time between searches for such uploads and chunks.")
 TIMER("timers.coding_age_ms", Duration, coding_age, replica::Options().coding_age,

@@ -40,6 +40,7 @@ Doctor::Doctor(const Parts& parts)
 }
 
 NodeView Doctor::own_view(const GetView& request) const {
+  parts_.replicas.refresh_coding_report();
   const Facts facts = parts_.monitor.facts();
   NodeView out;
   out.version = parts_.status.version;

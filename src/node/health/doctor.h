@@ -15,7 +15,7 @@ class Doctor {
  public:
   struct Parts : LocalNode {
     const membership::LocalRegistry& registry;
-    const replica::ReplicaSet& replicas;
+    replica::ReplicaSet& replicas;
     const Monitor& monitor;
     const StatusPage& status;
     const RecentLog& recent_log;

@@ -6,6 +6,7 @@
 
 #include "base/hash/digest.h"
 #include "remote/tiers/stored_chunks.h"
+#include "router/objects/body_pins.h"
 #include "router/objects/body_reader.h"
 #include "transfer/text.h"
 #include "transfer/upload.h"
@@ -135,9 +136,11 @@ Status fill_local_copy(Context& c, uint32_t shard, const shard::Relocation& row,
 }
 
 Status fetch_body(Context& c, uint32_t shard, const shard::Relocation& row) {
+  router::BodyPins::Lookup lookup = c.router.pins().begin_lookup(shard);
   DRUMLIN_ASSIGN(const auto begun,
                  c.write(shard, shard::BeginLocalCopy{c.origin.node.value(), c.origin.boot}));
   if (begun.code != Code::kOk) return {Code::kUnavailable, "the shard takes no local copy now"};
+  const store::Pin pin = c.router.pins().pin_draft(std::exchange(lookup, {}), begun.version);
   const Status filled = fill_local_copy(c, shard, row, begun.version);
   if (filled.ok()) c.runtime.probe("tier.restored");
   // If this fails, the leader drops the draft later.

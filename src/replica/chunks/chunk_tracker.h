@@ -22,8 +22,10 @@ class ChunkTracker {
   virtual void used(uint32_t shard, const shard::LargeBody& body, bool check) = 0;
   // These bodies have no owner any more.
   virtual void gone(uint32_t shard, const std::vector<uint64_t>& bodies) = 0;
-  // These bodies have fragments, and need no copies. `long_ago`: the fragments may be lost by now.
-  virtual void coded(uint32_t shard, const std::vector<uint64_t>& bodies, bool long_ago) = 0;
+  // These bodies have fragments, and need no copies, unless the fragments are lost by now.
+  virtual void coded(uint32_t shard, const std::vector<uint64_t>& bodies) = 0;
+  // A deleted version keeps its bodies until no request reads it.
+  virtual void held(uint32_t shard) = 0;
   // Compares the shard's chunks with its state, after the state was replaced or when an operator
   // asks. Repair then retries the bodies that it had given up.
   virtual void reconcile(uint32_t shard) = 0;

@@ -10,10 +10,9 @@
 namespace drumlin::replica {
 namespace {
 
-constexpr int kPatiencesOfAnObject = 24;  // how long its first draft waits for its last
 constexpr Duration kUpkeepPause = 60s;
 constexpr Duration kMovePause = 1s;
-constexpr Duration kUpkeepProposalTimeout = 5s;
+constexpr Duration kCodedCopiesPause = 500ms;
 constexpr Duration kRemovalRetryDelay = 10s;  // before a failed removal is retried
 // Each round of removals flushes the kv, so the rounds per `reader_patience` are limited.
 constexpr int kRemovalRounds = 12;
@@ -21,11 +20,11 @@ constexpr int kRemovalRounds = 12;
 }  // namespace
 
 ChunkUpkeep::ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
-                         const DiskHealth& health, Chunks& chunks, Repair& repair)
+                         LeftoverRemover& leftovers, Chunks& chunks, Repair& repair)
     : services_(services),
       groups_(groups),
       space_(space),
-      health_(health),
+      leftovers_(leftovers),
       chunks_(chunks),
       repair_(repair),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {
@@ -50,25 +49,25 @@ void ChunkUpkeep::gone(uint32_t shard, const std::vector<uint64_t>& bodies) {
     chunks_.forget(shard, body);
     repair_.forget(shard, body);
   }
-  removals_.push_back(
-      {after(services_.runtime.clock(), services_.options.reader_patience), shard, bodies});
+  schedule_removal(shard, bodies, chunks_.readers().delay(shard));
+}
+
+void ChunkUpkeep::schedule_removal(uint32_t shard, const std::vector<uint64_t>& bodies,
+                                   Duration delay) {
+  const bool waits = delay != Duration();
+  removals_.insert(waits ? removals_.end() : removals_.begin(),
+                   {after(services_.runtime.clock(), delay), shard, bodies, waits});
   wanted_.notify_one();
 }
 
-void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies, bool long_ago) {
+void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies) {
   for (const uint64_t body : bodies) {
     chunks_.forget(shard, body);
     repair_.forget(shard, body);
   }
-  if (long_ago) {
-    services_.runtime.probe("chunks.coded_long_ago");
-    std::vector<uint64_t>& waiting = coded_copies_[shard].bodies;
-    waiting.insert(waiting.end(), bodies.begin(), bodies.end());
-    return;
-  }
-  // These copies need not wait for their readers, who go on with the fragments.
-  removals_.push_front({services_.runtime.clock().now(), shard, bodies, /*coded=*/true});
-  wanted_.notify_one();
+  CodedCopies& waiting = coded_copies_[shard];
+  waiting.due = {};
+  waiting.bodies.insert(waiting.bodies.end(), bodies.begin(), bodies.end());
 }
 
 void ChunkUpkeep::drives_changed() {
@@ -91,7 +90,6 @@ size_t ChunkUpkeep::bodies_in_rows() const {
 void ChunkUpkeep::move_to_files(Cancellation& stop) {
   while (services_.runtime.sleep_for(kMovePause, &stop).ok()) {
     reconcile_postponed();
-    release_coded_copies(stop);
     while (!in_rows_.empty() && !stop.cancelled() && !space_.short_for_bodies()) {
       const uint32_t shard = in_rows_.begin()->first;
       const uint64_t body = in_rows_.begin()->second.back();
@@ -118,15 +116,25 @@ void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
   for (const uint32_t shard : due) {
     auto copies = coded_copies_.extract(shard);
     if (copies.empty() || stop.cancelled()) continue;
+    // The newest first. After one failure the others could each wait for the same silent holder.
+    std::vector<uint64_t>& bodies = copies.mapped().bodies;
+    std::vector<uint64_t> complete;
+    for (; !bodies.empty() && !stop.cancelled() && fragments_.is_complete(shard, bodies.back());
+         bodies.pop_back())
+      complete.push_back(bodies.back());
+    // These copies need not wait for their readers, who go on with the fragments.
+    if (!complete.empty()) schedule_removal(shard, complete, Duration());
+    if (bodies.empty()) continue;
+    services_.runtime.probe("chunks.coded_body_incomplete");
     const Result<bool> suffice = fragments_suffice(shard);
     if (suffice.ok() && *suffice) {
-      gone(shard, copies.mapped().bodies);
+      gone(shard, bodies);
       continue;
     }
     CodedCopies& kept = coded_copies_[shard];  // more may have come during the check
-    kept.due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
-    kept.bodies.insert(kept.bodies.end(), copies.mapped().bodies.begin(),
-                       copies.mapped().bodies.end());
+    if (kept.bodies.empty())
+      kept.due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
+    kept.bodies.insert(kept.bodies.begin(), bodies.begin(), bodies.end());
   }
 }
 
@@ -157,7 +165,6 @@ void ChunkUpkeep::schedule_reconcile(uint32_t shard) {
 }
 
 void ChunkUpkeep::run(Cancellation& stop) {
-  services_.runtime.spawn("leftovers", [this, &stop] { end_leftovers(stop); });
   if (!services_.kv.durable()) return;  // a store in memory has no large bodies
   for (const auto& [id, group] : groups_) {
     if (group->life().vacant()) continue;
@@ -165,8 +172,13 @@ void ChunkUpkeep::run(Cancellation& stop) {
     to_reconcile_.insert(shard);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);
   }
-  if (services_.files != nullptr)
+  if (services_.files != nullptr) {
     services_.runtime.spawn("move to files", [this, &stop] { move_to_files(stop); });
+    services_.runtime.spawn("coded copies", [this, &stop] {
+      while (services_.runtime.sleep_for(kCodedCopiesPause, &stop).ok())
+        release_coded_copies(stop);
+    });
+  }
   began_ = true;
   Instant next_round{};
   while (!stop.cancelled()) {
@@ -230,7 +242,7 @@ void ChunkUpkeep::reconcile_next() {
     std::erase_if(census->orphans,
                   [&](uint64_t body) { return std::ranges::binary_search(census->coded, body); });
     if (!census->orphans.empty()) gone(shard, census->orphans);
-    if (!census->coded.empty()) coded_copies_[shard] = {Instant(), std::move(census->coded)};
+    if (!census->coded.empty()) coded(shard, census->coded);
   }
   for (const shard::LargeBody& body : census->lacking)
     repair_.want(shard, body);
@@ -260,7 +272,7 @@ void ChunkUpkeep::make_states_durable(const std::vector<PendingRemoval>& due) {
   }
 }
 
-// Chunks stay for a while for clients that still read the body, unless the disk is short of space.
+// A disk that is short of space waits for no reader.
 // Chunks that are left when the node stops are found at the next start.
 void ChunkUpkeep::remove_due(const Cancellation& stop) {
   const bool tight = space_.short_for_bodies();
@@ -278,15 +290,15 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
     if (stop.cancelled()) return;
     const Instant now = services_.runtime.clock().now();
     const bool in_use = std::any_of(next.bodies.begin(), next.bodies.end(), [&](uint64_t body) {
-      return chunks_.has_reader(next.shard, body);
+      return chunks_.readers().has_reader(next.shard, body);
     });
-    if (in_use && !tight && !next.coded) {
+    if (in_use && !tight && next.waits_for_readers) {
       services_.runtime.probe("chunks.kept_for_reader");
       next.due = now + services_.options.reader_patience;
       removals_.push_back(std::move(next));
       continue;
     }
-    if (services_.watch != nullptr && !tight && !next.coded) {
+    if (services_.watch != nullptr && !tight && next.waits_for_readers) {
       for (const uint64_t body : next.bodies)
         services_.watch->body_unread(GroupId(next.shard), body);
     }
@@ -296,81 +308,12 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
       if (!chunks_.remove(next.shard, body).ok()) left.push_back(body);
     }
     if (!left.empty())
-      failed.push_back({now + kRemovalRetryDelay, next.shard, std::move(left), next.coded});
+      failed.push_back(
+          {now + kRemovalRetryDelay, next.shard, std::move(left), next.waits_for_readers});
   }
   // Retry in a later round: on a disk that is short of space this would otherwise be a busy loop.
   if (!failed.empty()) services_.runtime.probe("chunks.removed_later");
   removals_.insert(removals_.end(), failed.begin(), failed.end());
-}
-
-// The drafts that their clients have stopped writing. A restore or a rename uses the drafts of all
-// parts of an object at its end. So an idle draft stays as long as one that its node began soon
-// after it. This has a limit, or a client that keeps failing would keep all its drafts for ever.
-std::vector<uint64_t> ChunkUpkeep::abandoned(uint32_t shard, const shard::Leftovers& left) {
-  const Duration patience = services_.options.draft_patience;
-  std::vector<uint64_t> out;
-  std::map<uint64_t, WallTime> next_begun;  // by node, of the drafts that stay
-  std::map<uint64_t, WallTime> newest_begun;
-  for (auto open = left.drafts.rbegin(); open != left.drafts.rend(); ++open) {
-    const shard::Draft& draft = open->draft;
-    const WallTime newest = newest_begun.try_emplace(draft.node, draft.begun).first->second;
-    if ((newest - draft.begun) / kPatiencesOfAnObject > patience) next_begun.erase(draft.node);
-    const auto next = next_begun.find(draft.node);
-    const bool followed = next != next_begun.end() && next->second - draft.begun <= patience;
-    const Instant last = chunks_.last_came(shard, open->number);
-    const bool idle = services_.runtime.clock().now() - last > patience;
-    if (services_.cluster.newest_boot(NodeId(draft.node)) > draft.boot || (idle && !followed)) {
-      out.push_back(open->number);
-    } else {
-      next_begun[draft.node] = draft.begun;
-    }
-  }
-  return out;
-}
-
-void ChunkUpkeep::end_leftovers(Cancellation& stop) {
-  while (services_.runtime.sleep_for(services_.options.leftovers, &stop).ok()) {
-    for (const auto& [id, group] : groups_) {
-      if (stop.cancelled()) return;
-      if (group->core().role() != raft::Role::kLeader) continue;
-      const auto shard = static_cast<uint32_t>(id.value());
-      shard::FeedLimits limits = services_.options.feeds;
-      // Deletes must free a full disk, even if the next backup then has to copy everything again.
-      // A full node hands its shards over, so the leader may be the only replica with room.
-      if (space_.level() != Space::Level::kPlenty ||
-          !health_.majority_has_room_for_bodies(*group) ||
-          (services_.files != nullptr && services_.files->drives().is_full())) {
-        limits.held_bytes = 0;
-      }
-      const Applier::Leftovers left = group->applier().leftovers(limits);
-      std::vector<shard::Payload> ends;
-      for (const uint64_t draft : abandoned(shard, left))
-        ends.emplace_back(shard::DropBody{draft});
-      ends.insert(ends.end(), left.uploads.begin(), left.uploads.end());
-      for (shard::Payload& end : ends) {
-        services_.runtime.probe("chunks.leftover_ended");
-        shard::Command command;
-        command.payload = std::move(end);
-        // If the proposal fails, another leader or the next round repeats it.
-        (void)group->propose(shard::encode(command),
-                             after(services_.runtime.clock(), kUpkeepProposalTimeout));
-      }
-      for (const shard::Payload& removal : left.upkeep)
-        trim(*group, removal, stop);
-    }
-  }
-}
-
-// Proposes the removal in steps, so that each entry is applied quickly.
-void ChunkUpkeep::trim(Group& group, const shard::Payload& removal, Cancellation& stop) {
-  for (bool more = true; more && !stop.cancelled();) {
-    shard::Command command;
-    command.payload = removal;
-    const auto reply = group.propose(shard::encode(command),
-                                     after(services_.runtime.clock(), kUpkeepProposalTimeout));
-    const auto done = reply.ok() ? shard::decode_reply(*reply) : reply.status();
-    more = done.ok() && done->detail == shard::Detail::kCut;
-  }
 }
 
 }  // namespace drumlin::replica

@@ -1,10 +1,8 @@
 // ChunkUpkeep: keeps the chunks on this node in step with the state of its shards.
 //
 // Only the shard's state decides what can be removed. A body is deleted once the entry with its
-// number is applied and it is neither a draft nor has an owner. Its chunks stay for a while for
-// clients that still read it. A body that lacks chunks is passed to Repair. Bodies that
-// earlier releases stored as rows move to files. The leader also drops drafts that no client writes
-// any more.
+// number is applied and it is neither a draft nor has an owner. A body that lacks chunks is passed
+// to Repair. Bodies that earlier releases stored as rows move to files.
 //
 // All calls run on the reactor.
 #pragma once
@@ -20,9 +18,9 @@
 #include "base/text/text.h"
 #include "replica/chunks/chunk_tracker.h"
 #include "replica/chunks/chunks.h"
-#include "replica/disk/disk_health.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
+#include "replica/pins/leftover_remover.h"
 #include "replica/repair/repair.h"
 #include "replica/services.h"
 
@@ -32,7 +30,7 @@ class ChunkUpkeep final : public ChunkTracker {
  public:
   // All arguments must outlive it.
   ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
-              const DiskHealth& health, Chunks& chunks, Repair& repair);
+              LeftoverRemover& leftovers, Chunks& chunks, Repair& repair);
 
   // Runs until `stop`, in its own fiber. Starts by reconciling all shards.
   void run(Cancellation& stop);
@@ -48,16 +46,24 @@ class ChunkUpkeep final : public ChunkTracker {
   // Reconciles all shards, because files may have been lost or have returned. Does not yield.
   void drives_changed();
 
-  // Whether all coded bodies of a shard can be read. Yields. The copy of a coded body that turns up
-  // later, as with a drive that returns, is deleted only then: it may be all that is left.
-  using FragmentCheck = std::function<Result<bool>(uint32_t shard)>;
-  void set_fragment_check(FragmentCheck check) { fragment_check_ = std::move(check); }
-  Result<bool> fragments_suffice(uint32_t shard) const { return fragment_check_(shard); }
+  // The copy of a coded body is deleted only if one of these holds, as it may be all that is left:
+  // its entry may be applied late, or its drive may have been away. Both yield.
+  struct FragmentChecks {
+    // Whether each holder has its fragment of the body.
+    std::function<bool(uint32_t shard, uint64_t body)> is_complete;
+    // Whether all coded bodies of the shard can be read. It takes much longer.
+    std::function<Result<bool>(uint32_t shard)> all_readable;
+  };
+  void set_fragment_checks(FragmentChecks checks) { fragments_ = std::move(checks); }
+  Result<bool> fragments_suffice(uint32_t shard) const {
+    return fragments_.all_readable ? fragments_.all_readable(shard) : false;
+  }
 
   // ChunkTracker
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
   void gone(uint32_t shard, const std::vector<uint64_t>& bodies) override;
-  void coded(uint32_t shard, const std::vector<uint64_t>& bodies, bool long_ago) override;
+  void coded(uint32_t shard, const std::vector<uint64_t>& bodies) override;
+  void held(uint32_t shard) override { leftovers_.look_soon(shard); }
   void reconcile(uint32_t shard) override;
   std::vector<shard::LargeBody> incomplete(uint32_t shard,
                                            std::vector<shard::LargeBody> bodies) override {
@@ -75,12 +81,13 @@ class ChunkUpkeep final : public ChunkTracker {
     Instant due;
     uint32_t shard = 0;
     std::vector<uint64_t> bodies;
-    bool coded = false;
+    bool waits_for_readers = false;
   };
   struct CodedCopies {
     Instant due;
     std::vector<uint64_t> bodies;
   };
+  void schedule_removal(uint32_t shard, const std::vector<uint64_t>& bodies, Duration delay);
   void release_coded_copies(const Cancellation& stop);
   void schedule_reconcile(uint32_t shard);
   void check_lost_ends();
@@ -89,14 +96,11 @@ class ChunkUpkeep final : public ChunkTracker {
   void reconcile_postponed();
   void move_to_files(Cancellation& stop);
   void remove_due(const Cancellation& stop);
-  void end_leftovers(Cancellation& stop);
-  void trim(Group& group, const shard::Payload& removal, Cancellation& stop);
-  std::vector<uint64_t> abandoned(uint32_t shard, const shard::Leftovers& left);
 
   Services& services_;
   const Groups& groups_;
   const Space& space_;
-  const DiskHealth& health_;
+  LeftoverRemover& leftovers_;
   Chunks& chunks_;
   Repair& repair_;
   std::deque<PendingRemoval> removals_;  // by time
@@ -110,7 +114,7 @@ class ChunkUpkeep final : public ChunkTracker {
   std::set<uint32_t> without_files_;  // shards whose new bodies became rows at their last census
   std::map<uint32_t, Instant> move_again_;  // shards with a body that could not move to a file
   std::map<uint32_t, CodedCopies> coded_copies_;  // by shard; they wait for the check
-  FragmentCheck fragment_check_ = [](uint32_t /*shard*/) { return false; };
+  FragmentChecks fragments_;                      // empty without Services::files
   bool began_ = false;
   bool reconciling_ = false;
   WaitQueue wanted_;

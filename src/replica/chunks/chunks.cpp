@@ -21,6 +21,7 @@ Chunks::Chunks(Services& services, const Groups& groups, Space& space)
       groups_(groups),
       space_(space),
       store_(services),
+      readers_(services, groups),
       changed_(services.runtime.scheduler(), services.runtime.clock()),
       stored_(services.observer.metrics.counter("drumlin_chunk_bytes_stored_total",
                                                 "Bytes of large bodies written on this node")),
@@ -156,7 +157,7 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   // The shard's present history may have another body under this number.
   if (group->second->life().set_aside())
     return Status(Code::kUnavailable, wal::Loss::kSetAsideText);
-  note_reader(id.shard, id.body, services_.runtime.clock().now());
+  readers_.note_read(id.shard, id.body, services_.runtime.clock().now());
   Result<Blob> bytes = store_.read(id, first, count);
   if (bytes.ok()) return bytes;
   DRUMLIN_ASSIGN(const bool gone, is_gone(id.shard, id.body));
@@ -233,44 +234,26 @@ void Chunks::used(uint32_t shard, uint64_t body) {
   if (known != arriving_.end()) known->second.used = true;
 }
 
-// For a body without any chunk, the first call counts as the arrival of one.
-Instant Chunks::last_came(uint32_t shard, uint64_t body) {
-  const auto [known, fresh] = arriving_.try_emplace({shard, body});
-  known->second.seen_open = services_.runtime.clock().now();
-  if (fresh) known->second.last = known->second.seen_open;
-  return known->second.last;
-}
-
-void Chunks::note_reader(uint32_t shard, uint64_t body, Instant now) {
-  read_at_.with([&](auto& read_at) { read_at[{shard, body}] = now; });
-  if (services_.watch != nullptr) services_.watch->body_read(GroupId(shard), body);
-}
-
-bool Chunks::has_reader(uint32_t shard, uint64_t body) const {
-  const Instant now = services_.runtime.clock().now();
-  return read_at_.with([&](const auto& read_at) {
-    const auto read = read_at.find({shard, body});
-    return read != read_at.end() && now - read->second < services_.options.reader_patience;
-  });
-}
-
 // Forgets bodies that are not asked for any more, and drafts that were dropped long ago. An entry
 // that uses a body may be applied again.
 void Chunks::forget_old() {
   const Instant now = services_.runtime.clock().now();
-  read_at_.with([&](auto& read_at) {
-    std::erase_if(read_at, [&](const auto& read) {
-      return now - read.second > 2 * services_.options.reader_patience;
-    });
-  });
+  readers_.forget_old();
   std::erase_if(arriving_, [&](const auto& arriving) {
-    return now - std::max(arriving.second.last, arriving.second.seen_open) >
+    return now - arriving.second.last >
            (arriving.second.used ? kForgetPause : 2 * services_.options.draft_patience);
   });
-  if (services_.files == nullptr) return;
-  // A late chunk of a complete body begins a partial file that is never finished.
+  if (services_.files == nullptr || now < partials_due_) return;
+  partials_due_ = now + kForgetPause / 2;
+  // The partial file of a needed body may have chunks that no other replica has any more.
   for (const drives::FileId& id : services_.files->idle_since(now - kForgetPause)) {
-    if (id.is_copy() && !arriving_.contains({id.shard, id.body})) services_.files->abandon(id);
+    if (!id.is_copy()) continue;
+    const Result<bool> gone = is_gone(id.shard, id.body);
+    if (gone.ok() && *gone && !services_.protects_files) {
+      services_.files->abandon(id);
+    } else {
+      services_.files->close_partial(id);
+    }
   }
 }
 

@@ -6,7 +6,7 @@
 // This class uses only this node's storage (copy_store.h). repair.h fetches missing chunks from other replicas,
 // and chunk_upkeep.h removes the chunks of deleted bodies.
 //
-// All calls but note_reader() run on the first reactor; those that yield say so.
+// All calls run on the first reactor; those that yield say so.
 #pragma once
 
 #include <compare>
@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
-#include "base/concurrency/guarded.h"
 #include "replica/chunks/copy_store.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
+#include "replica/pins/older_levels/reader_timers.h"
 #include "replica/services.h"
 #include "replica/transport/wire.h"
 #include "shard/large/types.h"
@@ -88,17 +88,14 @@ class Chunks {
 
   // Whether a chunk has come within the last second.
   bool still_coming(uint32_t shard, uint64_t body) const;
-  Instant last_came(uint32_t shard, uint64_t body);
   // Waits until a chunk of any body comes. Yields.
   void await_more(Instant deadline);
-  // A chunk of the body is being read. For any reactor.
-  void note_reader(uint32_t shard, uint64_t body, Instant now);
-  bool has_reader(uint32_t shard, uint64_t body) const;
+  ReaderTimers& readers() { return readers_; }
   // An entry that gives the body to an object was applied.
   void used(uint32_t shard, uint64_t body);
   // Discards what is known of the body's chunks: the disk is read instead.
   void forget(uint32_t shard, uint64_t body) { arriving_.erase({shard, body}); }
-  // The same, but last_came() stays: a draft is not kept alive by reports of its damage.
+  // The same, and a try_finish() in progress learns of the damage.
   void distrust(uint32_t shard, uint64_t body) {
     const auto known = arriving_.find({shard, body});
     if (known == arriving_.end()) return;
@@ -122,7 +119,6 @@ class Chunks {
     uint64_t writes = 0;
     bool durable = false;  // all chunks are here, and durable
     Instant last{};        // when its last chunk came
-    Instant seen_open{};   // by last_came(): a forgotten draft would seem active again
     bool used = false;     // an applied entry gave it an owner
   };
   bool occupies(uint32_t shard) const;
@@ -133,10 +129,11 @@ class Chunks {
   const Groups& groups_;
   Space& space_;
   CopyStore store_;
+  ReaderTimers readers_;
   Events events_;
   uint64_t drives_changed_ = 0;
+  Instant partials_due_{};  // the next look at idle partial files
   std::map<BodyKey, Arriving> arriving_;
-  Guarded<std::map<BodyKey, Instant>> read_at_;
   std::map<uint32_t, size_t> storing_;  // by shard: chunks that are being written
   WaitQueue changed_;                   // notified when a chunk comes
   observe::Counter& stored_;

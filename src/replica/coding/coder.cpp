@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kCoderTick = 500ms;
 constexpr Duration kPollTimeout = 3s;
+constexpr Duration kRefreshTimeout = 500ms;  // a report must be ready in time
 constexpr size_t kCodingWorkers = 4;
 
 // A leader's state is complete once it has applied an entry of its own term.
@@ -110,6 +111,17 @@ void Coder::poll_holders() {
   }
 }
 
+void Coder::refresh_epochs() {
+  std::vector<NodeId> nodes;
+  nodes.reserve(epochs_.size());
+  for (const auto& [node, epochs] : epochs_)
+    nodes.push_back(node);
+  for (auto& [node, epochs] :
+       nodes_.call_all(nodes, GetEpochs{}, after(services_.runtime.clock(), kRefreshTimeout))) {
+    if (epochs.ok() && epochs_.contains(node)) epochs_[node] = std::move(*epochs);
+  }
+}
+
 Coder::Shard* Coder::next_due() {
   const Instant now = services_.runtime.clock().now();
   Shard* best = nullptr;
@@ -143,7 +155,7 @@ void Coder::work() {
 CodingReport Coder::report() const {
   CodingReport out;
   for (const auto& [id, shard] : shards_) {
-    if (shard.coder != nullptr && shard.coder->leads()) out.add(shard.coder->report());
+    if (shard.coder != nullptr && shard.coder->leads()) out.add(shard.coder->report(epochs_));
   }
   if (const size_t strays = collector_.stray_slots(); strays > 0)
     out.slots[nodes_.self()] += strays;
@@ -159,7 +171,7 @@ CodingReport Coder::without(NodeId node) const {
   for (const auto& [id, shard] : shards_) {
     if (shard.coder == nullptr || !shard.coder->leads()) continue;
     const Rebuilder::Health left = shard.coder->health_with(then);
-    if (left.compared) out.shards += shard.coder->report().shards;
+    if (left.compared) out.shards += shard.coder->report(now).shards;
     // Bodies whose holders have too few fragments may still be readable with strays.
     const uint64_t unreadable_now =
         shard.with_strays.empty() ? shard.coder->health_with(now).unreadable : 0;
@@ -170,6 +182,31 @@ CodingReport Coder::without(NodeId node) const {
 
 Result<InspectedShard> Coder::inspect(uint32_t shard) {
   return ask_inspection({shard, nodes_.self().value(), groups_.at(GroupId(shard))->life().held()});
+}
+
+bool Coder::has_all_fragments(uint32_t shard, uint64_t body) {
+  const Result<Group*> group = replica_of(shard);
+  if (!group.ok() || services_.protects_files) return false;
+  const auto found = read_state(services_, **group, [&](const auto& view, const auto& keys) {
+    return shard::layout_of(view, keys, body);
+  });
+  if (!found.ok()) return false;
+  if (!*found || (*found)->retired) return true;
+  const shard::Layout& layout = **found;
+  const uint32_t last_stripe = layout.set.geometry_of(layout.body).stripes() - 1;
+  const auto ask = [this, shard, body, last_stripe, attempt = layout.body.coding.attempt,
+                    slots = layout.set.slots](size_t slot) {
+    const shard::Assignment& holder = slots[slot].holder;
+    const FragmentId id{shard, {body, attempt, static_cast<uint32_t>(slot), holder.number}};
+    if (!nodes_.connected(NodeId(holder.node))) return Status(Code::kUnavailable);
+    return nodes_
+        .call(NodeId(holder.node), ReadCell{id, last_stripe, 0, 1},
+              after(services_.runtime.clock(), kPollTimeout))
+        .status();
+  };
+  const size_t slots = layout.set.slots.size();
+  return std::ranges::all_of(results_of(services_.runtime, "ask holder", slots, slots, ask),
+                             &Status::ok);
 }
 
 Result<bool> Coder::fragments_suffice(uint32_t shard) {
@@ -242,7 +279,7 @@ Result<GotLayout> Coder::on(const GetLayout& request) {
   const auto& coder = shards_[group->id()].coder;
   if (coder != nullptr) coder->note_reader(request.body, found->body.coding.attempt);
   // Later parts of the object may be whole copies.
-  chunks_.note_reader(request.shard, request.body, services_.runtime.clock().now());
+  chunks_.readers().note_read(request.shard, request.body, services_.runtime.clock().now());
   const auto valid_ms = static_cast<uint64_t>(to_ms(services_.options.reader_patience / 4));
   const bool doubtful = coder != nullptr && coder->is_unreadable(*found);
   const auto is_down = [this](NodeId node) {

@@ -30,8 +30,14 @@ class Coder {
 
   // Asks the shard's leader what is missing, for a verification of this node. Yields.
   Result<InspectedShard> inspect(uint32_t shard);
-  // Asks it whether every coded body of the shard can be read now. Yields.
+  // Asks the holders whether they have all fragments of a coded body. Also true if the body is
+  // deleted. Yields.
+  bool has_all_fragments(uint32_t shard, uint64_t body);
+  // Asks the leader whether every coded body of the shard can be read now. Yields.
   Result<bool> fragments_suffice(uint32_t shard);
+  // Asks the holders whether they may have lost fragments, so that the next report is not older
+  // than this call. Yields.
+  void refresh_epochs();
 
   // These do not yield.
   void look_for_strays() { collector_.check_all(); }

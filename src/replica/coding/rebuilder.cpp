@@ -15,6 +15,12 @@ constexpr size_t kRebuiltBodies = 64;  // in one step, so that other shards get 
 constexpr uint64_t kRebuiltBytes = 64 << 20;
 constexpr Duration kRebuildRetryDelay = 5s;
 
+// The listing may be newer than the last poll. Epochs of other runs are far apart.
+bool is_at_least(uint64_t listed, uint64_t polled) {
+  constexpr uint64_t kMaxEpochsAhead = 1 << 20;
+  return listed - polled < kMaxEpochsAhead;
+}
+
 }  // namespace
 
 Rebuilder::Rebuilder(CodingContext& context)
@@ -44,10 +50,8 @@ bool Rebuilder::is_current(const Target& target, const Epochs& epochs) const {
   const auto known = compared_.find(target);
   const auto epoch = epochs.find(NodeId(target.node));
   if (epoch == epochs.end()) return true;  // it cannot be asked
-  // The listing may be newer than the last poll. Epochs of other runs are far apart.
-  constexpr uint64_t kMaxEpochsAhead = 1 << 20;
   return known != compared_.end() &&
-         known->second.epoch - epoch->second.of(context_.shard()) < kMaxEpochsAhead;
+         is_at_least(known->second.epoch, epoch->second.of(context_.shard()));
 }
 
 bool Rebuilder::is_due(const Target& target, const Epochs& epochs) const {
@@ -215,6 +219,16 @@ bool Rebuilder::is_unreadable(const shard::StripeSet& set, uint64_t body) const 
   return lacking > set.scheme.parity;
 }
 
+std::set<NodeId> Rebuilder::changed_since(const Health& health, const Epochs& epochs) const {
+  std::set<NodeId> out;
+  for (const auto& [node, listed] : health.listings) {
+    const auto polled = epochs.find(node);
+    if (polled != epochs.end() && !is_at_least(listed, polled->second.of(context_.shard())))
+      out.insert(node);
+  }
+  return out;
+}
+
 Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
   Health out;
   for (const shard::StripeSet& set : context_.stripes.sets) {
@@ -225,7 +239,12 @@ Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
       const bool answers = epochs.contains(NodeId(target.node));
       const auto known = compared_.find(target);
       out.compared = out.compared && is_current(target, epochs);
-      if (known != compared_.end()) out.to_restore += known->second.missing.size();
+      if (known != compared_.end()) {
+        out.to_restore += known->second.missing.size();
+        out.listings.emplace_back(NodeId(target.node), known->second.epoch);
+      }
+      if (known == compared_.end() || !known->second.missing.empty())
+        out.lacking.emplace(target.node);
       if (!is_holder(target)) continue;
       if (!answers) ++down;
       if (answers && known != compared_.end()) missing.push_back(&known->second.missing);

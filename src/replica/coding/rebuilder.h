@@ -33,12 +33,16 @@ class Rebuilder {
   Result<bool> rebuild_some();
 
   struct Health {
-    uint64_t degraded = 0;    // bodies that lack a fragment, or have one on a node that is down
-    uint64_t unreadable = 0;  // those of them with too few fragments
-    uint64_t to_restore = 0;  // fragments, including those of moves
-    bool compared = true;     // with the present listings of all nodes that answer
+    uint64_t degraded = 0;     // bodies that lack a fragment, or have one on a node that is down
+    uint64_t unreadable = 0;   // those of them with too few fragments
+    uint64_t to_restore = 0;   // fragments, including those of moves
+    bool compared = true;      // with the present listings of all nodes that answer
+    std::set<NodeId> lacking;  // the holders and successors that are to get fragments
+    std::vector<std::pair<NodeId, uint64_t>> listings;  // the epochs that all this is true of
   };
   Health health(const Epochs& epochs) const;
+  // The nodes that may have lost fragments since the listings that `health` has counted.
+  std::set<NodeId> changed_since(const Health& health, const Epochs& epochs) const;
   // Whether too many holders of the set are known to lack the body, or cannot be reached.
   bool is_unreadable(const shard::StripeSet& set, uint64_t body) const;
   // The most fragments that a body in the queue lacks.

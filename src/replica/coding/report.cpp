@@ -25,6 +25,7 @@ void CodingReport::add(const CodingReport& other) {
     this->*count += other.*count;
   for (const auto& [node, count] : other.slots)
     slots[node] += count;
+  refilling.insert(other.refilling.begin(), other.refilling.end());
   if (problem.empty()) problem = other.problem;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/strong_id.h"
@@ -24,6 +25,8 @@ struct CodingReport {
   uint64_t moving_slots = 0;
   std::map<NodeId, uint64_t> slots;  // that each node holds, or is to get
   std::string problem;               // why one of the shards cannot convert; empty: none is known
+  // The nodes that lack fragments, or are to be asked which they have. NodeReport encodes it.
+  std::set<NodeId> refilling;
 
   void add(const CodingReport& other);
   void fields(auto& a) {

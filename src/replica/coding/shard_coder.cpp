@@ -68,12 +68,14 @@ Result<bool> ShardCoder::restore_some(const Rebuilder::Epochs& epochs) {
   return rebuilder_.rebuild_some();
 }
 
-// The parts of an object are retired by one entry, and stay while any of them is read.
+// With pins, a retired body has no reader, or has new fragments that its readers turn to. Without,
+// the parts of an object are retired by one entry, and stay while any of them is read.
 Status ShardCoder::forget_retired() {
   Services& services = context_.parts.services;
-  const Duration timeout = services.options.reader_patience;
+  const Duration timeout = context_.parts.chunks.readers().delay(context_.shard());
   retired_history_.note(context_.now(), context_.group.applied(), timeout);
-  std::erase_if(readers_, [&](const auto& each) { return context_.now() - each.second > timeout; });
+  std::erase_if(readers_,
+                [&](const auto& each) { return context_.now() - each.second >= timeout; });
   const auto has_retired = [](const shard::StripeSet& set) { return set.retired > 0; };
   if (context_.now() < forget_again_ || std::ranges::none_of(context_.stripes.sets, has_retired))
     return {};
@@ -222,20 +224,24 @@ Result<bool> ShardCoder::convert_some(const Rebuilder::Epochs& epochs, LogIndex 
   const Result<shard::StripeSet> set = set_for(wanted.scheme, epochs);
   const bool may_convert = !only_count && set.ok() && context_.now() >= convert_again_;
   DRUMLIN_ASSIGN(const auto batch, converter_.next_batch(wanted, aged, may_convert));
-  if (converter_.backlog().bodies == 0) report_.problem.clear();
-  if (converter_.backlog().bodies > 0 && !set.ok()) report_.problem = set.status().message();
+  // Otherwise a node that has returned would be named until the next body is old enough.
+  if (converter_.backlog().bodies == 0) last_failure_.clear();
+  report_.problem = converter_.backlog().bodies > 0 && !set.ok()
+                        ? std::string(set.status().message())
+                        : last_failure_;
   if (batch.empty()) return false;
   for (const NodeId node : nodes_of(*set))
     report_.slots.try_emplace(node, 1);
   const Status converted = converter_.convert(batch, *set);
-  report_.problem = converted.message();
+  report_.problem = last_failure_ = converted.message();
   if (!converted.ok()) convert_again_ = context_.now() + kAfterFailedAttempt;
   return converted.ok();
 }
 
 void ShardCoder::update_report(const Rebuilder::Epochs& epochs, bool counted) {
   // The count holds the reactor for a time that grows with the missing fragments.
-  if (health_.to_restore == 0 || context_.now() >= health_again_ || rebuilder_.urgency() == 0) {
+  if (health_.to_restore == 0 || context_.now() >= health_again_ || rebuilder_.urgency() == 0 ||
+      !rebuilder_.changed_since(health_, epochs).empty()) {
     health_ = rebuilder_.health(epochs);
     health_again_ = context_.now() + kHealthInterval +
                     kHealthDelayPerFragment * static_cast<int64_t>(health_.to_restore);
@@ -264,8 +270,11 @@ void ShardCoder::update_report(const Rebuilder::Epochs& epochs, bool counted) {
   report_ = std::move(next);
 }
 
-CodingReport ShardCoder::report() const {
+CodingReport ShardCoder::report(const Rebuilder::Epochs& epochs) const {
   CodingReport out = report_;
+  out.refilling = rebuilder_.changed_since(health_, epochs);
+  if (!out.refilling.empty()) out.shards = 0;
+  out.refilling.insert(health_.lacking.begin(), health_.lacking.end());
   if (reported_policy_ != context_.parts.services.cluster.coding().changes) out.shards = 0;
   return out;
 }

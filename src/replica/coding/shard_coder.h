@@ -35,8 +35,8 @@ class ShardCoder {
     return rebuilder_.is_unreadable(layout.set, layout.body.number);
   }
   size_t urgency() const { return rebuilder_.urgency(); }
-  // As of the last step.
-  CodingReport report() const;
+  // As of the last step. The shard does not count if a holder's epoch has changed since.
+  CodingReport report(const Rebuilder::Epochs& epochs) const;
   // If only these nodes answered.
   Rebuilder::Health health_with(const Rebuilder::Epochs& epochs) const {
     return rebuilder_.health(epochs);
@@ -67,6 +67,7 @@ class ShardCoder {
   std::set<NodeId> to_hint_;  // nodes that may have garbage, and were not told yet
   shard::Stripes noted_;      // as of the last note_unassigned()
   CodingReport report_;
+  std::string last_failure_;      // of the last conversion
   uint64_t reported_policy_ = 0;  // CodingPolicy::changes at the last count
   Instant health_again_{};
   Rebuilder::Health health_;

@@ -3,8 +3,10 @@
 #include "backup/protocol_codec.h"
 #include "base/text/text.h"
 #include "router/ask_shard.h"
+#include "router/backup/backup_reads.h"
 #include "router/cut/long_cut.h"
 #include "router/cut/short_cut.h"
+#include "router/objects/body_pins.h"
 #include "router/objects/body_reader.h"
 #include "runtime/fan_out.h"
 #include "shard/users/whole_table.h"
@@ -49,6 +51,7 @@ Result<std::optional<shard::ObjectRecord>> fetch(const BackupCall& c, const back
   query.want_body = true;
   query.max_body = version.object.size;
   if (version.extends) query.range.last = 1;  // the last byte, and so the last part
+  const BodyPins::Lookup lookup = c.pins.begin_lookup(query.shard);
   auto read = c.shards.read(query, c.call.deadline);
   // If the record can be read without the body, only the body is damaged.
   if (read.is(Code::kCorrupt) && takes_lost) {
@@ -64,6 +67,8 @@ Result<std::optional<shard::ObjectRecord>> fetch(const BackupCall& c, const back
   version.parts = std::move(reply.parts);
   if (version.extends && !version.parts.empty())
     version.parts.erase(version.parts.begin(), version.parts.end() - 1);
+  if (reply.object && !version.parts.empty())
+    c.reads.keep(*lookup, c.pins.try_to_pin(lookup, reply.object->body), version.parts);
   return std::move(reply.object);
 }
 
@@ -310,6 +315,7 @@ Result<backup::Logged> serve(const BackupCall& c, const backup::ReadLog& request
 Result<backup::Chunk> serve(const BackupCall& c, const backup::ReadChunk& request) {
   const uint32_t shard = c.shard_of(request.partition);
   const replica::ReadChunk wanted{{shard, request.body, request.number}, 0, request.size};
+  c.reads.note_read(shard, request.body);
   DRUMLIN_ASSIGN(const Blob bytes, c.bodies.read(wanted, c.call.deadline));
   if (bytes.size() != request.size) return Status(Code::kCorrupt, "a chunk is too short");
   return backup::Chunk{std::string(bytes.view())};

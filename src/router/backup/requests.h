@@ -1,5 +1,5 @@
 // BackupRequests: handles BackupStep, which carries the requests of backups and restores
-// (backup/protocol.h). The node keeps no state between two requests.
+// (backup/protocol.h). Between two requests, the node keeps only pins.
 #pragma once
 
 #include "router/origin.h"
@@ -8,12 +8,15 @@
 
 namespace drumlin::router {
 
+class BackupReads;
 class Buckets;
+class BodyPins;
 class BodyReader;
 class ChunkClient;
 class Consumers;
 class Encryptor;
 class FeatureLevels;
+class RestoreDrafts;
 class ShardClient;
 class ShortCuts;
 
@@ -31,6 +34,9 @@ struct BackupRequests {
   const FeatureLevels& levels;
   store::Store& store;
   ShortCuts& cuts;
+  BodyPins& pins;
+  BackupReads& reads;
+  RestoreDrafts& drafts;
 };
 
 }  // namespace drumlin::router

@@ -3,6 +3,7 @@
 #include <set>
 #include "base/hash/digest.h"
 #include "router/backup/backups.h"
+#include "router/backup/restore_drafts.h"
 #include "shard/buckets/namespaces.h"
 
 namespace drumlin::router {
@@ -100,14 +101,17 @@ Result<backup::Draft> serve(const BackupCall& c, const backup::BeginDraft& reque
   const backup::Partition& in = request.partition;
   const shard::BeginBody begin{in.bucket, in.incarnation, UINT64_MAX, c.origin.node.value(),
                                c.origin.boot};
+  const BodyPins::Lookup lookup = c.pins.begin_lookup(c.shard_of(in));
   DRUMLIN_ASSIGN(const shard::Reply reply,
                  c.shards.write(c.shard_of(in), command_of(begin), c.call.deadline));
   if (reply.code != Code::kOk) return Status(Code::kAborted, "the bucket was deleted");
+  c.drafts.keep(lookup, reply.version);
   return backup::Draft{reply.version};
 }
 
 Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteChunk& request) {
   const uint32_t shard = c.shard_of(request.partition);
+  c.drafts.keep(c.pins.begin_lookup(shard), request.body);
   DRUMLIN_TRY(c.chunks.store(std::make_shared<QuorumWriter::Body>(), c.shards.leader(shard),
                              {{shard, request.body, request.number},
                               crc32c(request.bytes),
@@ -120,6 +124,7 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteChunk& req
 
 Result<backup::Nothing> serve(const BackupCall& c, const backup::FinishDraft& request) {
   const uint32_t shard = c.shard_of(request.partition);
+  c.drafts.keep(c.pins.begin_lookup(shard), request.body.number);
   DRUMLIN_TRY(c.chunks.finish(std::make_shared<QuorumWriter::Body>(), c.shards.leader(shard), shard,
                               request.body, c.call.deadline));
   return backup::Nothing{};
@@ -158,13 +163,11 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
                  c.shards.write(shard, command_of(std::move(batch)), c.call.deadline));
   if (reply.results.size() != request.items.size())
     return Status(Code::kUnavailable, "the shard has refused the versions");
-  for (size_t i = 0; i < reply.results.size(); ++i) {
-    const shard::OperationResult& result = reply.results[i];
+  // The leader drops the drafts of versions that were there already.
+  for (const uint64_t draft : drafts)
+    c.drafts.end(shard, draft);
+  for (const shard::OperationResult& result : reply.results) {
     if (result.code != Code::kOk) return Status(Code::kAborted, "the bucket or a draft is gone");
-    if (result.version == reply.version) continue;
-    // The version was there already. If this fails, the leader drops the drafts later.
-    for (const shard::LargePiece& piece : request.items[i].large)
-      (void)c.shards.write(shard, command_of(shard::DropBody{piece.body.number}), c.call.deadline);
   }
   return backup::Nothing{};
 }

@@ -1,7 +1,6 @@
 #include "router/objects/body_reader.h"
 
 #include <algorithm>
-#include <set>
 
 #include "router/ask_shard.h"
 #include "shard/large/codec.h"
@@ -11,33 +10,20 @@ namespace {
 
 constexpr Duration kRelocationsKept = 10s;
 constexpr size_t kMaxRelocationsKept = 256;
-constexpr Duration kUnreadKept = 60s;
-constexpr Duration kLookupTime = 2s;  // by which a download may begin later
-constexpr size_t kMaxExpectedBytes = 32U << 20U;
 
 bool is_not_there(const Status& failure) {
   return failure.is(Code::kNotFound) || failure.is(Code::kCorrupt);
-}
-
-bool has_left_its_place(const shard::Relocation& row) {
-  return row.stored || row.local != row.body.number;
 }
 
 bool is_same_place(const shard::Relocation& one, const shard::Relocation& other) {
   return one.local == other.local && one.stored == other.stored;
 }
 
-size_t memory_of(const shard::Relocation& row) {
-  return sizeof(row) + row.owner.size() + (row.stored ? row.stored->name.size() : 0) +
-         row.body.crcs.size() * sizeof(uint32_t);
-}
-
 }  // namespace
 
-Result<shard::Relocations> BodyReader::read_rows(uint32_t shard,
-                                                 const shard::ReadRelocations& query,
-                                                 Instant deadline) {
-  const auto bytes = ask_shard(shards_, shard, query, deadline);
+Result<shard::Relocations> read_relocations(ShardClient& shards, uint32_t shard,
+                                            const shard::ReadRelocations& query, Instant deadline) {
+  const auto bytes = ask_shard(shards, shard, query, deadline);
   if (bytes.is(Code::kUnsupported)) return shard::Relocations();  // by a release without tiers
   DRUMLIN_TRY(bytes.status());
   return decode_value<shard::Relocations>(*bytes, "relocations");
@@ -45,7 +31,7 @@ Result<shard::Relocations> BodyReader::read_rows(uint32_t shard,
 
 // Null: the body has not left its place, or is deleted.
 Result<BodyReader::Moved> BodyReader::find_moved(const replica::ChunkId& id, Instant deadline) {
-  DRUMLIN_ASSIGN(auto found, read_rows(id.shard, {id.body, id.body}, deadline));
+  DRUMLIN_ASSIGN(auto found, read_relocations(shards_, id.shard, {id.body, id.body}, deadline));
   if (found.each.empty() || !has_left_its_place(found.each.front())) return Moved();
   return std::make_shared<const shard::Relocation>(std::move(found.each.front()));
 }
@@ -53,38 +39,7 @@ Result<BodyReader::Moved> BodyReader::find_moved(const replica::ChunkId& id, Ins
 void BodyReader::expect(uint32_t shard, const shard::BodyId& object,
                         const std::vector<shard::ObjectPart>& parts, Instant deadline) {
   forget_old();
-  deadline = std::min(deadline, after(runtime_.clock(), kLookupTime));
-  const Name owner(shard, object.index);
-  std::set<uint64_t> unknown;
-  for (const shard::ObjectPart& part : parts) {
-    if (part.body != 0 && !note_read({shard, part.body})) unknown.insert(part.body);
-  }
-  while (!unknown.empty() && expected_bytes_ < kMaxExpectedBytes &&
-         runtime_.clock().now() < deadline) {
-    const shard::ReadRelocations query{*unknown.begin(), *unknown.rbegin(),
-                                       static_cast<uint32_t>(unknown.size())};
-    auto rows = read_rows(shard, query, deadline);
-    if (!rows.ok() || rows->each.empty()) return;
-    const uint64_t last = rows->each.back().body.number;
-    // The rows of other objects lie in between.
-    for (shard::Relocation& row : rows->each) {
-      const Name body(shard, row.body.number);
-      if (!unknown.contains(body.second) || !has_left_its_place(row) || expected_.contains(body))
-        continue;
-      expected_bytes_ += memory_of(row);
-      expected_[body] = {std::make_shared<const shard::Relocation>(std::move(row)), owner};
-      read_at_[owner] = runtime_.clock().now();
-    }
-    unknown.erase(unknown.begin(), unknown.upper_bound(last));
-  }
-}
-
-// Returns the relocation that is kept for the body, if any.
-BodyReader::Moved BodyReader::note_read(const Name& body) {
-  const auto found = expected_.find(body);
-  if (found == expected_.end()) return nullptr;
-  read_at_[found->second.object] = runtime_.clock().now();
-  return found->second.moved;
+  if (!levels_.all_serve(shard::kPins)) kept_.keep(shard, object, parts, deadline);
 }
 
 void BodyReader::forget_old() {
@@ -92,12 +47,7 @@ void BodyReader::forget_old() {
   if (now < forget_at_) return;
   forget_at_ = now + kRelocationsKept;
   recent_.clear();
-  std::erase_if(read_at_, [&](const auto& each) { return now - each.second > kUnreadKept; });
-  std::erase_if(expected_, [&](const auto& each) {
-    if (read_at_.contains(each.second.object)) return false;
-    expected_bytes_ -= memory_of(*each.second.moved);
-    return true;
-  });
+  kept_.forget_old();
 }
 
 Result<Blob> BodyReader::read_moved(const shard::Relocation& moved, replica::ReadChunk wanted,
@@ -123,7 +73,7 @@ Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline
                               bool in_part) {
   const Name name(wanted.id.shard, wanted.id.body);
   forget_old();
-  const Moved expected = note_read(name);
+  const Moved expected = kept_.note_read(name.first, name.second);
   const auto known = recent_.find(name);
   Moved tried = known == recent_.end() ? nullptr : known->second;
   // The body may move on between the look at its row and the read.
@@ -132,6 +82,9 @@ Result<Blob> BodyReader::read(const replica::ReadChunk& wanted, Instant deadline
                                : chunks_.read(shards_.leader(name.first), wanted, deadline, whole);
     if (bytes.ok() || (!tried && !is_not_there(bytes.status()))) return bytes;
     recent_.erase(name);
+    // The replicas say the same of a body that has moved to a tier, so it may well exist.
+    if (runtime_.clock().now() >= deadline && bytes.is(Code::kNotFound))
+      return Status(Code::kUnavailable, "the object's bytes were not found in time");
     if (runtime_.clock().now() >= deadline) return bytes;
     DRUMLIN_ASSIGN(Moved moved, find_moved(wanted.id, deadline));
     if (!moved && expected &&

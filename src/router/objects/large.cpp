@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "router/objects/body_pins.h"
 #include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
@@ -18,7 +19,7 @@ using store::Done;
 using store::Written;
 
 // Time to tell a shard that a draft is dropped. If that fails, its leader finds out
-// (replica/chunks/chunk_upkeep.h).
+// (replica/pins/leftover_remover.h).
 constexpr Duration kDropTime = 30s;
 constexpr Duration kAgain = 100ms;
 
@@ -75,9 +76,11 @@ Result<store::BegunBody> LargeRequests::on(store::BeginBody& request, const Call
     }
     shard::Command command = command_of(shard::BeginBody{
         record.name, record.incarnation, record.epoch, origin_.node.value(), origin_.boot});
+    BodyPins::Lookup lookup = pins_.begin_lookup(access_.shard_of(record, request.key));
     DRUMLIN_ASSIGN(const Written begun,
                    access_.write_object(record, request.key, std::move(command), call));
     const auto draft = std::make_shared<OpenDraft>();
+    draft->pin = pins_.pin_draft(std::exchange(lookup, {}), begun.version);
     const auto sealing = request.seal
                              ? encryptor_.join(*request.seal, request.encryption, call.deadline)
                              : encryptor_.begin(record, request.encryption, call.deadline);
@@ -175,9 +178,14 @@ Result<Blob> LargeRequests::read_sealed(const store::ReadBody& request, const Ca
 }
 
 Result<Blob> LargeRequests::on(store::ReadBody& request, const Call& call) {
+  DRUMLIN_CHECK_LT(request.first, request.part.size);
+  auto bytes = request.data_key.empty() ? read_clear(request, call) : read_sealed(request, call);
+  if (bytes.is(Code::kNotFound)) pins_.note_gone(request.shard, request.part.body);
+  return bytes;
+}
+
+Result<Blob> LargeRequests::read_clear(const store::ReadBody& request, const Call& call) {
   const shard::ObjectPart& part = request.part;
-  DRUMLIN_CHECK_LT(request.first, part.size);
-  if (!request.data_key.empty()) return read_sealed(request, call);
   const auto [chunk, first, count] =
       store::in_first_chunk(request.shard, part, request.first, request.count);
   const replica::ReadChunk wanted{{chunk.shard, chunk.index, chunk.n}, first, count};

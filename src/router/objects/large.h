@@ -12,6 +12,7 @@
 
 namespace drumlin::router {
 
+class BodyPins;
 class BodyReader;
 class Encryptor;
 class Expiry;
@@ -21,6 +22,7 @@ struct OpenDraft {
   std::string label;         // see kv::Batch
   uint64_t incarnation = 0;  // of the bucket in which it was begun
   shard::LargeBody body;
+  store::Pin pin;
   std::shared_ptr<QuorumWriter::Body> replication = std::make_shared<QuorumWriter::Body>();
   std::string data_key;  // empty: it is not encrypted
   std::string seal;
@@ -32,14 +34,16 @@ class LargeRequests {
  public:
   // All references must outlive it.
   LargeRequests(Runtime& runtime, Origin origin, BucketAccess& access, ShardClient& shards,
-                ChunkClient& chunks, BodyReader& bodies, replica::LocalReplicas& local,
-                Encryptor& encryptor, Expiry& expiry, uint32_t chunk_bytes, Cancellation& stopping)
+                ChunkClient& chunks, BodyReader& bodies, BodyPins& pins,
+                replica::LocalReplicas& local, Encryptor& encryptor, Expiry& expiry,
+                uint32_t chunk_bytes, Cancellation& stopping)
       : runtime_(runtime),
         origin_(origin),
         access_(access),
         shards_(shards),
         chunks_(chunks),
         bodies_(bodies),
+        pins_(pins),
         local_(local),
         encryptor_(encryptor),
         expiry_(expiry),
@@ -66,6 +70,7 @@ class LargeRequests {
   size_t open_drafts() const { return drafts_.size(); }
 
  private:
+  Result<Blob> read_clear(const store::ReadBody& request, const store::Call& call);
   Result<Blob> read_sealed(const store::ReadBody& request, const store::Call& call);
   // As BucketAccess::write_object(), but retries while the shard's queue is full.
   Result<store::Written> write_with_retry(const shard::BucketRecord& bucket, std::string_view key,
@@ -77,6 +82,7 @@ class LargeRequests {
   ShardClient& shards_;
   ChunkClient& chunks_;
   BodyReader& bodies_;
+  BodyPins& pins_;
   replica::LocalReplicas& local_;
   Encryptor& encryptor_;
   Expiry& expiry_;

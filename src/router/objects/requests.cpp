@@ -2,6 +2,7 @@
 
 #include "router/ask_shard.h"
 #include "router/changes/indexes.h"
+#include "router/objects/body_pins.h"
 #include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
@@ -83,9 +84,16 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     GotObject out;
     out.shard = query.shard;
     out.bucket_owner = record.owner;
-    const auto read = [&] { return shards_.read(std::move(query), call.deadline); };
+    BodyPins::Lookup lookup;
+    const auto read = [&] {
+      if (request.with_body) lookup = pins_.begin_lookup(query.shard);
+      return shards_.read(std::move(query), call.deadline);
+    };
     DRUMLIN_ASSIGN(replica::QueryReply answer, access_.ask_router(read));
     DRUMLIN_ASSIGN(auto&& reply, shard::decode_get_object_reply(answer.reply));
+    if (lookup && reply.object && !reply.parts.empty())
+      out.pin = pins_.pin(lookup, reply.object->body);
+    lookup.reset();
     DRUMLIN_TRY(refusal(reply.code, reply.detail, request.bucket));
     if (reply.detail == shard::Detail::kRowClosed)
       DRUMLIN_TRY(access_.check_unchanged(record, call.deadline));

@@ -8,6 +8,7 @@
 
 namespace drumlin::router {
 
+class BodyPins;
 class BodyReader;
 class Encryptor;
 class Expiry;
@@ -16,11 +17,12 @@ class RemoteRequests;
 class ObjectRequests {
  public:
   // All references must outlive it.
-  ObjectRequests(BucketAccess& access, ShardClient& shards, BodyReader& bodies,
+  ObjectRequests(BucketAccess& access, ShardClient& shards, BodyReader& bodies, BodyPins& pins,
                  Encryptor& encryptor, Expiry& expiry, const RemoteRequests& remotes)
       : access_(access),
         shards_(shards),
         bodies_(bodies),
+        pins_(pins),
         encryptor_(encryptor),
         expiry_(expiry),
         remotes_(remotes) {}
@@ -44,6 +46,7 @@ class ObjectRequests {
   BucketAccess& access_;
   ShardClient& shards_;
   BodyReader& bodies_;
+  BodyPins& pins_;
   Encryptor& encryptor_;
   Expiry& expiry_;
   const RemoteRequests& remotes_;

@@ -220,6 +220,7 @@ class ChunkStream final : public BodyStream {
         store_(context.store),
         shard_(got.shard),
         parts_(got.parts),
+        pin_(got.pin),
         data_key_(got.data_key),
         first_(first),
         left_(count) {
@@ -264,6 +265,7 @@ class ChunkStream final : public BodyStream {
   store::Store& store_;
   const uint32_t shard_;
   std::vector<shard::ObjectPart> parts_;
+  const store::Pin pin_;
   const std::string data_key_;
   size_t part_ = 0;
   uint64_t first_;  // in that part

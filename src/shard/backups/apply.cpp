@@ -6,18 +6,44 @@
 
 namespace drumlin::shard {
 
+namespace {
+
+Status hold(Context& c, uint64_t incarnation, ObjectRecord object) {
+  const std::string row = c.keys.held(incarnation, object.body);
+  const std::string seal = std::move(object.attributes.seal);
+  object.attributes = {};
+  object.attributes.seal = seal;  // the size of its chunks depends on it
+  // A fail-back that undoes an append gives a held body to an object again. The row owns it once.
+  if (c.state.level >= kPins && object.body.kind != BodyKind::kInline) {
+    DRUMLIN_ASSIGN(const auto held, c.read<ObjectRecord>(row, "held body"));
+    if (held) object.version = std::max(object.version, held->version);
+    c.write(row, object);
+    return held ? release(c, {object.body_bytes(), object.body}) : Status();
+  }
+  c.rows.insert(row, encode_value(object));
+  return {};
+}
+
+}  // namespace
+
 Status retire(Context& c, const ObjectName& name, const ObjectRecord& object) {
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
   const bool needed = row && row->capture.backed_up && object.version > row->capture.saved;
   // The site feed has a small value in its own row.
   const bool for_standby = standby_needs(c.state.site, object) && object.body_bytes() > 0;
   if ((!needed && !for_standby) || object.size == 0)
+    return release_after_readers(c, name.incarnation, object);
+  return hold(c, name.incarnation, object);
+}
+
+Status release_after_readers(Context& c, uint64_t incarnation, const ObjectRecord& object) {
+  // The answer to a query has all of an inline body.
+  if (c.state.level < kPins || object.body.kind == BodyKind::kInline || object.size == 0)
     return release(c, {object.body_bytes(), object.body});
   ObjectRecord held = object;
-  held.attributes = {};
-  held.attributes.seal = object.attributes.seal;  // the size of its chunks depends on it
-  c.rows.insert(c.keys.held(name.incarnation, object.body), encode_value(held));
-  return {};
+  held.version = kOnlyForReaders;
+  c.applied.held_for_readers = true;
+  return hold(c, incarnation, std::move(held));
 }
 
 Result<Reply> apply(Context& c, const ReleaseHeld& command) {

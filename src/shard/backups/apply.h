@@ -5,8 +5,11 @@
 
 namespace drumlin::shard {
 
-// For a permanently deleted version: releases its body, or holds it if a backup still needs it.
+// For a permanently deleted version: holds its body if a backup or a standby still needs it, and
+// else does as release_after_readers().
 Status retire(Context& c, const ObjectName& name, const ObjectRecord& object);
+// Holds a large body until the leader finds that no request reads it, and releases any other.
+Status release_after_readers(Context& c, uint64_t incarnation, const ObjectRecord& object);
 
 // How an operation with Operation::restored writes its version. nullopt: the key has it already.
 Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op);

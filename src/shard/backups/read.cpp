@@ -10,6 +10,8 @@ namespace drumlin::shard {
 namespace {
 
 constexpr size_t kMaxReleasedBodies = 200;
+// An entry removes the rows of all parts of its bodies, and must not take long.
+constexpr uint64_t kMaxReleasedBytes = uint64_t{16} << 30U;
 // The minimum size that a body counts as. Bounds the number of rows that the leader reads.
 constexpr uint64_t kMinHeldBytes = 4096;
 
@@ -42,6 +44,7 @@ Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Key
   uint64_t incarnation = 0;
   ConsumerList consumers;
   uint64_t bytes = 0;
+  uint64_t released = 0;  // by the last command
   const auto look_at = [&](Reader row, const ObjectRecord& held) -> Status {
     if (const uint64_t of = row.u64_be(); of != incarnation) {
       incarnation = of;
@@ -56,9 +59,11 @@ Result<std::vector<ReleaseHeld>> held_to_release(const kv::View& view, const Key
     }
     if (needed && bytes <= max_bytes) return {};
     if (out.empty() || out.back().incarnation != incarnation ||
-        out.back().bodies.size() == kMaxReleasedBodies) {
+        out.back().bodies.size() == kMaxReleasedBodies || released > kMaxReleasedBytes) {
       out.push_back({incarnation, {}});
+      released = 0;
     }
+    released += held.size;
     out.back().bodies.push_back(held.body);
     return {};
   };

@@ -2,7 +2,8 @@
 //
 // A backup is a consumer (consumers/types.h) with two extras. Events carry the whole record of the
 // new version. And a body that is overwritten or deleted before every backup has copied it is held:
-// a row owns it in place of the object.
+// a row owns it in place of the object. The same rows keep bodies for a standby, and for requests
+// that still read them (replica/pins/messages.h).
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,10 @@
 #include "txn/id.h"
 
 namespace drumlin::shard {
+
+// The version in the row of a held body that no backup or standby needs: they have saved all up to
+// this one.
+inline constexpr uint64_t kOnlyForReaders = 0;
 
 // Deletes held bodies. From the leader.
 struct ReleaseHeld {

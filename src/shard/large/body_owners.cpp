@@ -37,8 +37,8 @@ class Search {
         }));
     DRUMLIN_TRY(
         each_row<ObjectRecord>(view_, keys_.all_held(), [&](Reader key, const ObjectRecord& held) {
-          return add(held.body,
-                     bucket_of(key.u64_be()) + ", a deleted object that waits for a backup");
+          return add(held.body, bucket_of(key.u64_be()) +
+                                    ", a deleted object that waits for a backup or a reader");
         }));
     DRUMLIN_TRY(each_row<StagedItem>(
         view_, keys_.all_staged(), [&](Reader row, const StagedItem& item) -> Status {

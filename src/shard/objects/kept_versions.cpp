@@ -182,7 +182,7 @@ Status replace_version(Context& c, const ObjectName& name, const std::optional<F
       if (owner == object.id) forget_source(c, name, object);
     }
     if (!old->version.marker && (version == nullptr || version->object.body != object.body))
-      DRUMLIN_TRY(release(c, {object.body_bytes(), object.body}));
+      DRUMLIN_TRY(release_after_readers(c, name.incarnation, object));
   }
   if (version == nullptr) return {};
   const bool same_body = old && old->version.object.body == version->object.body;

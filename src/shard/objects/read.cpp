@@ -240,7 +240,8 @@ Status find_object(const Source& from, const GetObject& get, GetObjectReply& rep
     DRUMLIN_ASSIGN(reply.object,
                    read_value<ObjectRecord>(from.view, from.keys.held(get.incarnation, *get.held),
                                             "held body"));
-    if (reply.object) return {};
+    if (reply.object && reply.object->version != kOnlyForReaders) return {};
+    reply.object.reset();
   }
   if (get.id) {
     DRUMLIN_ASSIGN(auto found,

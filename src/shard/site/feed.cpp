@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "shard/apply.h"
+#include "shard/backups/apply.h"
 #include "shard/feed/rows.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
@@ -73,7 +74,8 @@ class FeedRecorder {
       if (part.body != 0) row_.uploaded.push_back(part.body);
     } else if (value != nullptr && key.starts_with(held_)) {
       DRUMLIN_ASSIGN(const ObjectRecord held, decode_value<ObjectRecord>(*value, "held body"));
-      row_.held.push_back({Reader(name.substr(1)).u64_be(), held.body});
+      if (held.version != kOnlyForReaders)
+        row_.held.push_back({Reader(name.substr(1)).u64_be(), held.body});
     } else if (value != nullptr && kind_of_item(name) == ItemKind::kAcks) {
       return add_acks(key, *value);
     } else if (kind_of_item(name) == ItemKind::kUsers ||
@@ -218,7 +220,7 @@ Status release_for_site(Context& c, const std::map<std::string, uint64_t>& wante
     DRUMLIN_ASSIGN(const ObjectRecord object, decode_value<ObjectRecord>(value, "held body"));
     if (backup_needs(of_bucket->second, object)) continue;
     c.rows.remove(row, value);
-    DRUMLIN_TRY(release(c, {object.body_bytes(), object.body}));
+    DRUMLIN_TRY(release_after_readers(c, of_bucket->first, object));
   }
   return {};
 }

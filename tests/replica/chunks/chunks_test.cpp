@@ -185,17 +185,15 @@ TEST_F(ChunksTest, AreDurableBeforeAnEntryNamesThem) {
   EXPECT_TRUE(census().lacking.empty());
 }
 
-TEST_F(ChunksTest, AReportOfDamageDoesNotKeepADraftAlive) {
+TEST_F(ChunksTest, AReportOfDamageEndsTheTrustInACopy) {
   open({NodeId(1)});
   lead();
   const shard::LargeBody body = body_of(begin(), {chunks[0]});
   ASSERT_TRUE(store(body.number, 0, chunks[0]).ok());
   world.run([&] { EXPECT_TRUE(set->finish_body(0, body, kNever).ok()); });
-  const Instant written = set->chunk_store().last_came(0, body.number);
-  world.run([&] { world.sleep_for(5s).ignore(); });
+  EXPECT_TRUE(set->chunk_store().here(0, body));
   set->repair().copy_damaged(0, body.number);
   EXPECT_FALSE(set->chunk_store().here(0, body));
-  EXPECT_EQ(set->chunk_store().last_came(0, body.number), written);
 }
 
 TEST_F(ChunksTest, WhatLacksChunksIsNotProposed) {
@@ -351,9 +349,9 @@ TEST_F(ChunksTest, AreReadFromTheCachesWholeOrNotAtAll) {
     return set->read_cached(world, {shard, drumlin::bodies::BodyKey::kChunks, n, number}, first,
                             count);
   };
-  EXPECT_FALSE(set->chunk_store().has_reader(0, n));
+  EXPECT_FALSE(set->chunk_store().readers().has_reader(0, n));
   EXPECT_EQ(cached(0, 0, 4, 5)->view(), "bytes");
-  EXPECT_TRUE(set->chunk_store().has_reader(0, n));
+  EXPECT_TRUE(set->chunk_store().readers().has_reader(0, n));
   EXPECT_TRUE(cached(0, 0, 4, 7).is(Code::kWouldBlock)) << "it is shorter";
   EXPECT_TRUE(cached(0, 1, 0, 1).is(Code::kWouldBlock)) << "it is missing";
   EXPECT_TRUE(cached(1, 0, 0, 1).is(Code::kWouldBlock)) << "not a replica";
@@ -368,10 +366,10 @@ TEST_F(ChunksTest, AReaderCountsFromItsLatestRead) {
   for (int reads = 0; reads < 2; ++reads) {
     EXPECT_TRUE(set->read_cached(world, {0, drumlin::bodies::BodyKey::kChunks, n, 0}, 0, 1).ok());
     pass();
-    EXPECT_TRUE(set->chunk_store().has_reader(0, n));
+    EXPECT_TRUE(set->chunk_store().readers().has_reader(0, n));
   }
   pass();
-  EXPECT_FALSE(set->chunk_store().has_reader(0, n));
+  EXPECT_FALSE(set->chunk_store().readers().has_reader(0, n));
 }
 
 // A follower that lacks bytes which other replicas have, or have not.

@@ -56,6 +56,23 @@ struct AppendTest : testing::Test {
 
 using Bodies = std::vector<uint64_t>;
 
+TEST_F(AppendTest, AReaderOfAnEarlierLengthKeepsItsPartsAfterTheDeletion) {
+  open(Versioning::kNever);
+  r.run(RaiseLevel{kPins, "pins"});
+  const uint64_t first = append();
+  const BodyId shorter = r.get("k").object->body;
+  const uint64_t second = append();
+  const BodyId longer = r.get("k").object->body;
+  ASSERT_EQ(r.run(del("k")).code, Code::kOk);
+  EXPECT_TRUE(r.applied.held_for_readers);
+  EXPECT_EQ(r.applied.gone, Bodies());
+  r.run(ReleaseHeld{kIncarnation, {longer}});
+  EXPECT_EQ(r.applied.gone, Bodies{second});
+  EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
+  r.run(ReleaseHeld{kIncarnation, {shorter}});
+  EXPECT_EQ(r.applied.gone, Bodies{first});
+}
+
 TEST_F(AppendTest, AddsAPartAndKeepsTheMetadata) {
   open(Versioning::kNever);
   Append first = command();

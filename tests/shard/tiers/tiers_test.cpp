@@ -18,9 +18,10 @@ struct TiersTest : ::testing::Test {
     run(row());
     body = write("k");
   }
-  // The rows must agree after each entry.
+  // The rows must agree after each entry. No deleted version has a reader.
   Reply run(const Payload& payload) {
     Reply reply = r.run(payload, {}, now);
+    if (r.applied.held_for_readers) r.release_held(now);
     EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
     return reply;
   }

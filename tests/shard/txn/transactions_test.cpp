@@ -331,6 +331,7 @@ TEST_F(TransactionsTest, PartsStayParts) {
   EXPECT_EQ(parts[1].number, 7u);
   EXPECT_EQ(r.get("a").object->size, 50u);
   r.run(Batch{{erase("a"), check("b", {})}, true, {}});
+  r.release_held();
   EXPECT_EQ(r.applied.gone.size(), 2u);
   EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
 }
