@@ -157,6 +157,7 @@ Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& buc
   const auto growth = Quotas::write_of(bucket, command.payload);
   const uint32_t shard = shard_of(bucket, key);
   const auto write = [&]() -> Result<shard::Reply> {
+    buckets_.try_to_complete_change(bucket, call.deadline);
     Quotas::Reservation room;
     if (growth) {
       DRUMLIN_ASSIGN(const bool covered, quotas_.cover(bucket, call.deadline));

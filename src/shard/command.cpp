@@ -76,6 +76,7 @@ void fields(A& a, CreateBucket& v) {
 template <typename A>
 void fields(A& a, ActivateBucket& v) {
   a(v.name, v.incarnation);
+  a.required(128, "renewal", v.renews, kRenewedCreations);
 }
 template <typename A>
 void fields(A& a, BeginDelete& v) {

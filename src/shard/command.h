@@ -191,6 +191,8 @@ struct ActivateBucket {
                                          SpaceUse::kNone,  Syncing::kByPolicy, LargeBodies::kNone};
   std::string name;
   uint64_t incarnation = 0;
+  // A partition has refused this incarnation. The bucket gets a new one, and is not active yet.
+  bool renews = false;
 };
 struct BeginDelete {
   static constexpr CommandTraits kTraits{"BeginDelete",   kFirstRelease,      Locking::kNone,

@@ -354,7 +354,7 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
              : Status();
 }
 
-Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
+Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline, bool renewed) {
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
                    return take_step(shard,
                                     command_of(shard::InstallRow{
@@ -367,10 +367,24 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline) {
     // it.
     if (row.code != Code::kOk && row.code != Code::kAborted) return status_of(row);
   }
-  DRUMLIN_ASSIGN(
-      const Reply active,
-      take_step(kCatalogue, command_of(shard::ActivateBucket{bucket.name, bucket.incarnation}),
-                deadline));
+  // Or the row is of a history that a fail-back has given up, while the other site had only begun
+  // this creation. The bucket then needs an incarnation above that row's.
+  bool renews = false;
+  if (std::ranges::count(rows, Code::kAborted, &Reply::code) > 0) {
+    const auto now = record(bucket.name, deadline);
+    if (!now.is(Code::kNotFound)) DRUMLIN_TRY(now.status());
+    renews =
+        now.ok() && now->state == BucketState::kCreating && now->incarnation == bucket.incarnation;
+  }
+  const shard::ActivateBucket activate{bucket.name, bucket.incarnation, renews};
+  DRUMLIN_ASSIGN(const Reply active, take_step(kCatalogue, command_of(activate), deadline));
+  // Another driver may have renewed it, too.
+  if (active.bucket && active.bucket->state == BucketState::kCreating &&
+      active.bucket->created == bucket.created) {
+    runtime_.probe("bucket.creation_renewed");
+    if (renewed) return concurrent_change(bucket.name);
+    return finish_create(*active.bucket, deadline, /*renewed=*/true);
+  }
   // Only an active bucket can be deleted, so another driver has completed this creation.
   if (active.code == Code::kAborted) return {};
   DRUMLIN_TRY(status_of(active));
@@ -459,6 +473,15 @@ Result<BucketRecord> Buckets::set(const store::Configure& request, Instant deadl
 Status Buckets::complete_change(const BucketRecord& bucket, Instant deadline) {
   if (bucket.state != BucketState::kReopening) return {};
   return change_of_another(finish_reopen(bucket, deadline));
+}
+
+void Buckets::try_to_complete_change(const BucketRecord& bucket, Instant deadline) {
+  constexpr Duration kMaxDelay = 1s;
+  if (bucket.state != BucketState::kReopening) return;
+  if (tried_epochs_.size() > settings_.remembered_buckets) tried_epochs_.clear();
+  if (std::exchange(tried_epochs_[bucket.incarnation], bucket.epoch) == bucket.epoch) return;
+  const Instant now = runtime_.clock().now();
+  finish_reopen(bucket, now + std::min(kMaxDelay, (deadline - now) / 2)).ignore();
 }
 
 Status Buckets::complete_change_in(const BucketRecord& bucket, const std::set<uint32_t>& shards,

@@ -60,6 +60,10 @@ class Buckets {
   // them has the settings of `bucket`, or refuses requests that name its epoch.
   Status complete_change_in(const shard::BucketRecord& bucket, const std::set<uint32_t>& shards,
                             Instant deadline);
+  // As complete_change(), before a write by the new settings. Otherwise a later write through
+  // another node could still follow the old ones. Writes must not depend on other partitions, so
+  // this is tried briefly, and once for each change.
+  void try_to_complete_change(const shard::BucketRecord& bucket, Instant deadline);
   Result<store::BucketListing> list(const store::ListBuckets& request, const store::Call& call);
 
   // Who may use a bucket.
@@ -103,7 +107,7 @@ class Buckets {
                                                    const Step& step);
   Result<std::vector<shard::Reply>> on_each_partition(const shard::BucketRecord& bucket,
                                                       const Step& step);
-  Status finish_create(const shard::BucketRecord& bucket, Instant deadline);
+  Status finish_create(const shard::BucketRecord& bucket, Instant deadline, bool renewed = false);
   Status try_to_remove(std::string_view name, const store::Call& call);
   Status close_and_decide(const shard::BucketRecord& bucket, Instant deadline);
   Status decided_elsewhere(const shard::BucketRecord& bucket, Instant deadline);
@@ -123,6 +127,7 @@ class Buckets {
   Records all_;
   std::optional<uint64_t> all_stamp_;  // as shard::RecordsStamp, from before `all_` was read
   Policies policies_;
+  std::map<uint64_t, uint64_t> tried_epochs_;  // by incarnation: see try_to_complete_change()
   // Simulation only: a step that comes again with the first one after `due`.
   struct Late {
     uint32_t shard;

@@ -114,7 +114,10 @@ Result<Reply> apply(Context& c, const CreateBucket& create) {
 Result<Reply> apply(Context& c, const ActivateBucket& activate) {
   DRUMLIN_ASSIGN(auto found, read_record(c, activate.name));
   if (!same_incarnation(found, activate.incarnation)) return with(Code::kAborted, found);
-  if (found->state == BucketState::kCreating) {
+  if (found->state == BucketState::kCreating && activate.renews) {
+    found->incarnation = std::max(c.index(), first_unused(c));
+    write_record(c, *found);
+  } else if (found->state == BucketState::kCreating) {
     found->state = BucketState::kActive;
     write_record(c, *found);
     add_bucket_change(c, Change::What::kBucketCreated, *found);

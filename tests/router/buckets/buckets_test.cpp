@@ -21,6 +21,26 @@ Result<Written> put(Cluster& c, const std::string& key) {
   return c.router()->put_object("b", key, {}, Blob(std::string("x")), {}, c.in(5s));
 }
 
+// After a fail-back, a partition may have the tombstone of a bucket whose creation has only begun.
+TEST(Buckets, ACreationPassesTheRowOfAHistoryThatWasGivenUp) {
+  Cluster c;
+  c.run([&] {
+    Driver d(c);
+    const auto write = [&](uint32_t shard, shard::Payload payload) {
+      return d.shards->write(shard, command_of(std::move(payload)), c.in(5s)).value();
+    };
+    write(0, shard::RaiseLevel{shard::kRenewedCreations, "a name"});
+    const uint64_t first = write(0, shard::CreateBucket{"b", kShards, 0, 10}).bucket->incarnation;
+    write(3, shard::InstallRow{"b", first, 1});
+    write(3, shard::CloseRowIfEmpty{{"b", first, 1}});
+    ASSERT_EQ(write(3, shard::RemoveRow{"b", first, 1}).code, Code::kOk);
+    ASSERT_TRUE(d.buckets.sweep(c.in(5s)).ok());
+    EXPECT_EQ(c.record("b")->state, BucketState::kActive);
+    EXPECT_GT(c.record("b")->incarnation, first);
+    EXPECT_TRUE(d.buckets.remove("b", c.in(5s)).ok());
+  });
+}
+
 TEST(Buckets, Life) {
   Cluster c;
   c.run([&] {
