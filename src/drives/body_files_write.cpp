@@ -48,7 +48,8 @@ std::vector<const DriveEntry*> BodyFiles::drives_of(const std::vector<FileId>& f
   return out;
 }
 
-// Afterwards the partial file is open, or there is none. REQUIRES: entry.changing is held.
+// Opens a partial file that close_partial() has closed, or forgets it if it was deleted.
+// REQUIRES: entry.changing is held.
 Status BodyFiles::reopen_partial(Entry& entry) {
   const PartialPtr partial = entry.partial;
   if (partial == nullptr || partial->file != nullptr) return {};

@@ -184,7 +184,7 @@ struct GotObject {
   // for all earlier bytes. Without a range: all parts, with their checksums. See ReadBody.
   uint32_t shard = 0;
   std::vector<shard::ObjectPart> parts;
-  Pin pin = {};  // whoever reads the parts must keep it
+  Pin pin = {};  // keep it while reading `parts`
   // If the bucket has versions: the one that was found. A delete marker is not `found`, but has a
   // date.
   std::optional<shard::NamedVersion> named = {};

@@ -187,10 +187,14 @@ Result<InspectedShard> Coder::inspect(uint32_t shard) {
 bool Coder::has_all_fragments(uint32_t shard, uint64_t body) {
   const Result<Group*> group = replica_of(shard);
   if (!group.ok() || services_.protects_files) return false;
+  const uint64_t discarded = (*group)->life().states_discarded();
+  // An older state, as during a refill, has no layout either, although the body still exists.
+  const Result<bool> needs_no_copy = chunks_.is_gone(shard, body);
+  if (!needs_no_copy.ok() || !*needs_no_copy) return false;
   const auto found = read_state(services_, **group, [&](const auto& view, const auto& keys) {
     return shard::layout_of(view, keys, body);
   });
-  if (!found.ok()) return false;
+  if (!found.ok() || discarded != (*group)->life().states_discarded()) return false;
   if (!*found || (*found)->retired) return true;
   const shard::Layout& layout = **found;
   const uint32_t last_stripe = layout.set.geometry_of(layout.body).stripes() - 1;

@@ -5,7 +5,7 @@
 // A request pins the versions that it reads and the drafts that it writes, in the memory of its
 // node (router/objects/body_pins.h). A deleted version becomes a held row (shard/backups/types.h),
 // so its bodies are still repaired, coded, moved and tiered. The leader reads the held rows and the
-// drafts, then asks all nodes for their pins, and removes what nobody has pinned.
+// drafts, then asks all nodes for their pins, and removes the unpinned rows and drafts.
 //
 // That order makes it safe. A query that begins after the question cannot find a version whose
 // deletion the leader has seen. A node waits for the queries that began earlier before it answers.
