@@ -8,7 +8,7 @@ import json
 import pathlib
 import re
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from mutant_build import Failure
@@ -83,6 +83,7 @@ class Rules:
 class Bench:
     def __init__(self, planter: Planter, rules: Rules) -> None:
         self._planter, self._rules = planter, rules
+        self._entered: dict[tuple[str, ...], frozenset[int]] = {}  # by a run's arguments: the slots that it entered
         self._clean_run = functools.cache(functools.partial(self._run, Program(planter.build.program)))
         self._clean_test = functools.cache(lambda name: measured([planter.build.program, f"--gtest_filter={name}"])[0])
 
@@ -119,7 +120,8 @@ class Bench:
         usual = min(_RUNS_OF_A_PLAN, self._rules.seeds) if "plan" in trial.fields else self._rules.seeds
         first = self._rules.first_runs.get(trial.name, 1)
         trial.verdict = "SURVIVES"
-        for number in sorted(range(1, int(trial.fields.get("budget", usual)) + 1), key=lambda each: each != first):
+        numbers = sorted(range(1, int(trial.fields.get("budget", usual)) + 1), key=lambda each: each != first)
+        for number in self._promising_first(trial, program, numbers):
             arguments = self._arguments(trial, number)
             report, cpu_s = self._run(program, arguments)
             trial.seeds += 1
@@ -136,6 +138,17 @@ class Bench:
             if number != first or first == 1:
                 return
 
+    def _promising_first(self, trial: Trial, program: Program, numbers: Sequence[int]) -> Iterator[int]:
+        """Puts off the runs that did not enter this mutant's code when another mutant survived them."""
+        later = []
+        for number in numbers:
+            entered = self._entered.get(self._arguments(trial, number))
+            if program.slot != 0 and entered is not None and program.slot not in entered:
+                later.append(number)
+            else:
+                yield number
+        yield from later
+
     def _arguments(self, trial: Trial, number: int) -> tuple[str, ...]:
         root = self._planter.build.root
         if "plan" in trial.fields:
@@ -143,11 +156,16 @@ class Bench:
         scenario = ("--scenario", str(root / trial.fields["scenario"])) if "scenario" in trial.fields else ()
         return ("--seed", str(number), *scenario)
 
-    @staticmethod
-    def _run(program: Program, arguments: tuple[str, ...]) -> tuple[dict[str, Any], float]:
+    def _run(self, program: Program, arguments: tuple[str, ...]) -> tuple[dict[str, Any], float]:
         """The report and the CPU seconds."""
-        _, out, cpu_s = measured([program.path, "run", *arguments, "--cpu-limit", str(_CPU_LIMIT_S)],
-                                 program.environment())
+        with tempfile.NamedTemporaryFile(dir=self._planter.build.scratch) as file:
+            _, out, cpu_s = measured([program.path, "run", *arguments, "--cpu-limit", str(_CPU_LIMIT_S)],
+                                     {**program.environment(), "DRUMLIN_MUTANT_MARKS": file.name})
+            marks = file.read()
         if not out.strip():
             raise Failure("DOES NOT RUN", f"no report; for the cause, run: drumlin-sim run {' '.join(arguments)}")
-        return json.loads(out.splitlines()[-1]), cpu_s
+        report = json.loads(out.splitlines()[-1])
+        if marks and report["outcome"] != "fail":
+            self._entered[arguments] = frozenset(slot for slot in self._planter.shared.slots.values()
+                                                 if marks[2 * slot])
+        return report, cpu_s
