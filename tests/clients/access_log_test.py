@@ -5,7 +5,7 @@ import time
 import typing
 import unittest
 
-from with_users import WithUsers
+from support.users import WithUsers
 
 READS = 20  # through each node
 

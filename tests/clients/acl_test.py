@@ -9,8 +9,8 @@ import json
 import typing
 import unittest
 
-from with_users import Client, WithUsers
-from world import needs_large_bodies
+from support.users import Client, WithUsers
+from support.world import needs_large_bodies
 
 ALL = "http://acs.amazonaws.com/groups/global/AllUsers"
 AUTHENTICATED = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers"

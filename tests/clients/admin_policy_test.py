@@ -4,8 +4,8 @@ import json
 import tempfile
 import unittest
 
-from with_api import call_api
-from with_tenants import User, WithTenants, allow, policy_of, quoted, unique
+from support.api import call_api
+from support.tenants import User, WithTenants, allow, policy_of, quoted, unique
 
 # Each request is harmless for a caller who may send it: it reads, or names something that does not exist.
 ROUTES = {

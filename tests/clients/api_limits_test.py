@@ -12,8 +12,8 @@ import time
 import unittest
 from collections.abc import Callable
 
-from with_api import basic, call_api
-from world import World
+from support.api import basic, call_api
+from support.world import World
 
 MIB = 1 << 20
 OPERATIONS = 10_000

@@ -5,7 +5,7 @@ import json
 import time
 import unittest
 
-from with_api import Json, WithApi
+from support.api import Json, WithApi
 
 
 class ApiVersions(WithApi):

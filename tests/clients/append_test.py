@@ -7,7 +7,6 @@ import contextlib
 import json
 import pathlib
 import random
-import subprocess
 import tempfile
 import threading
 import time
@@ -17,9 +16,10 @@ import zlib
 
 import botocore.exceptions
 import opendal
-from backup_test import CUSTOMER, LARGE, content
-from with_api import Json, WithApi, call_api, eventually
-from world import BINARY, REGION, World, WorldTest, needs_large_bodies
+from support.api import Json, WithApi, call_api, eventually
+from support.backups import CUSTOMER, LARGE, content
+from support.program import run_drumlin
+from support.world import REGION, World, WorldTest, needs_large_bodies
 
 from growing import admin  # isort: skip
 
@@ -55,8 +55,7 @@ class Appends(WithApi):
         self.alice.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
 
     def drumlin(self, *words: str, world: World | None = None) -> str:
-        done = subprocess.run([BINARY, *words, "--config", (world or self.world).nodes[0].config], check=False,
-                              capture_output=True, text=True, timeout=180, env=self.world.environment())
+        done = run_drumlin(*words, node=(world or self.world).nodes[0], timeout=180, env=self.world.environment())
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 

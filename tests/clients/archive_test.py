@@ -15,10 +15,10 @@ import unittest
 import urllib.parse
 import zipfile
 
-from with_api import basic, eventually
-from with_sessions import JSON_TYPE, SESSION_COOKIE, Answer, Headers, send
-from with_tenants import User, WithTenants, allow
-from world import needs_large_bodies
+from support.api import basic, eventually
+from support.sessions import JSON_TYPE, SESSION_COOKIE, Answer, Headers, send
+from support.tenants import User, WithTenants, allow
+from support.world import needs_large_bodies
 
 MIB = 1 << 20
 

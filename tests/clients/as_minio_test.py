@@ -10,10 +10,9 @@ import typing
 import unittest
 
 import botocore.config
-
-from with_api import call_api, eventually
-from with_minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, Mc, clean_environment, skip_without
-from world import BINARY, World, WorldTest, cluster, new_client
+from support.api import call_api, eventually
+from support.minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, Mc, clean_environment, skip_without
+from support.world import BINARY, World, WorldTest, cluster, new_client
 
 WEBSITE = {"IndexDocument": {"Suffix": "index.html"}}
 ORIGIN = "https://app.example.com"

@@ -10,20 +10,19 @@ import typing
 import unittest
 import urllib.parse
 
-import audit_test
 import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
-import sso_test
-from with_api import Json, basic, eventually
-from with_oidc import ACCOUNTS, CLIENT_ID, Provider
-from with_sessions import allow, send
-from world import BINARY, REGION, cluster, new_client
+from support import audit, sso
+from support.api import Json, basic, eventually
+from support.oidc import ACCOUNTS, CLIENT_ID, Provider
+from support.sessions import allow, send
+from support.world import BINARY, REGION, cluster, new_client
 
 CONTROLS = "\u2028\u2029\u0085\u202e\u2066\u200f"
 
 
-class WithLines(audit_test.WithAudit):
+class WithLines(audit.WithAudit):
     def line_of(self, answer: typing.Any) -> Json:
         """`answer`: of boto3, or of the API port."""
         wanted = (answer["ResponseMetadata"]["RequestId"] if isinstance(answer, dict)
@@ -248,7 +247,7 @@ class Damage(WithLines):
         self.assertIn("an incomplete line of 100 bytes", [each["resource"] for each in self.lines()])
 
 
-class Tokens(sso_test.WithProvider):
+class Tokens(sso.WithProvider):
     @classmethod
     def setUpClass(cls) -> None:
         directory = cls.enterClassContext(tempfile.TemporaryDirectory())
@@ -274,7 +273,7 @@ class Tokens(sso_test.WithProvider):
         token = self.provider.token(sub="without-groups")
         forged = self.provider.token(sub="forged").rpartition(".")[0] + "." + token.rpartition(".")[2]
         self.refused(forged, "verifies")
-        self.ask(403, "GET", "/v1/kv", sso_test.bearer(token))
+        self.ask(403, "GET", "/v1/kv", sso.bearer(token))
         self.assert_error("AccessDenied", 403, self.assume, token)
         host = self.provider.issuer.removeprefix("https://")
         iam, sts = (new_client(service, endpoint_url=self.world.nodes[0].s3, region_name=REGION,
@@ -302,8 +301,8 @@ class Tokens(sso_test.WithProvider):
         for subject, target in (("first", "/v1/kv"), ("second", "/v1/s3/shared/k")):
             token = self.provider.token(sub=subject, groups=ACCOUNTS["developer"]["groups"])
             for _ in range(2):
-                self.ask(200, "GET", target, sso_test.bearer(token))
-            self.ask(403, "GET", "/v1/users", sso_test.bearer(token))
+                self.ask(200, "GET", target, sso.bearer(token))
+            self.ask(403, "GET", "/v1/users", sso.bearer(token))
             self.assertEqual([(each["result"], each.get("created_user")) for each in self.lines_of(subject, 2)],
                              [("success", subject + "@corp"), ("denied", None)])
 

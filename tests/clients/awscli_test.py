@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-from world import WorldTest
+from support.world import WorldTest
 
 AWS = os.path.join(os.path.dirname(sys.executable), "aws")
 

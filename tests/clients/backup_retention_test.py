@@ -12,9 +12,9 @@ import time
 import typing
 import unittest
 
-from backup_test import LARGE, content
-from with_api import Json, WithApi
-from world import BINARY
+from support.api import Json, WithApi
+from support.backups import LARGE, content
+from support.world import BINARY
 
 
 class Retention(WithApi):

@@ -2,45 +2,24 @@
 
 import concurrent.futures
 import datetime
-import hashlib
 import json
 import pathlib
-import random
 import re
 import shutil
-import subprocess
 import tempfile
 import threading
 import time
 import typing
 import unittest
 
-from imported_versions_test import send
-from with_api import Json, WithApi, call_api, eventually
-from with_sites import two_sites
-from world import BINARY, World
+from support.api import Json, WithApi, call_api, eventually
+from support.backups import CUSTOMER, LARGE, content
+from support.imported_versions import send
+from support.program import run_drumlin
+from support.sites import two_sites
+from support.world import World
 
-CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": b"k" * 32}
-LARGE = random.Random(1).randbytes(2_500_000)
 OTHER_SHAPE = {"cluster.shards": "5", "storage.chunk_bytes": "65536", "storage.kv": "rocksdb"}
-
-
-def plain(answer: Json) -> Json:
-    return {name: value for name, value in answer.items() if name != "ResponseMetadata"}
-
-
-def content(world: World, bucket: str, access: bool = True) -> list[Json]:
-    """All that S3 tells of all versions."""
-    s3 = world.s3()
-    listing = s3.list_object_versions(Bucket=bucket)
-    for version in listing.get("Versions", []):
-        name = {"Bucket": bucket, "Key": version["Key"], "VersionId": version["VersionId"]}
-        got = s3.get_object(**name, ChecksumMode="ENABLED", **(CUSTOMER if "customer" in version["Key"] else {}))
-        version["expires"] = got["ResponseMetadata"]["HTTPHeaders"].get("x-drumlin-expires")
-        version.update(plain(got), Body=hashlib.sha256(got["Body"].read()).hexdigest())
-        version["tags"] = s3.get_object_tagging(**name)["TagSet"]
-        version["acl"] = access and s3.get_object_acl(**name)["Grants"]
-    return listing.get("Versions", []) + listing.get("DeleteMarkers", [])
 
 
 def values(world: World, namespace: str) -> dict[str, str]:
@@ -57,8 +36,8 @@ class Backups(WithApi):
         self.place = self.enterContext(tempfile.TemporaryDirectory()) + "/my backup"
 
     def drumlin(self, command: str, *flags: str, world: World | None = None, code: int = 0) -> str:
-        done = subprocess.run([BINARY, command, self.place, *flags, "--config", (world or self.world).nodes[0].config],
-                              capture_output=True, text=True, timeout=180, env=self.world.environment(), check=False)
+        done = run_drumlin(command, self.place, *flags, node=(world or self.world).nodes[0], timeout=180,
+                           env=self.world.environment())
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stdout + done.stderr
 
@@ -138,8 +117,7 @@ class Backups(WithApi):
             foreign.s3().put_object(Bucket="own", Key="k", Body=b"x", ServerSideEncryption="AES256")
             self.assertIn("encryption keys", self.drumlin("restore", "--bucket", self.name, world=foreign, code=1))
         with World(1) as used:
-            subprocess.run([BINARY, "admin", "groups", "create", "staff", "--config", used.nodes[0].config],
-                           check=True, capture_output=True, timeout=60)
+            run_drumlin("admin", "groups", "create", "staff", node=used.nodes[0], check=True)
             self.assertIn("has a group or policy", self.drumlin("restore", world=used, code=1))
         self.drumlin("backup", "--stop")
         self.assertNotIn(self.name, self.admin("consumers"))
@@ -358,8 +336,7 @@ class OnOneNode(WithApi):
         self.place = self.enterContext(tempfile.TemporaryDirectory())
 
     def backup(self, *flags: str, code: int = 0) -> str:
-        done = subprocess.run([BINARY, "backup", self.place, "--bucket", self.name, *flags, "--config",
-                               self.world.nodes[0].config], capture_output=True, text=True, timeout=180, check=False)
+        done = run_drumlin("backup", self.place, "--bucket", self.name, *flags, node=self.world.nodes[0], timeout=180)
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stderr
 
@@ -406,8 +383,7 @@ class NewHistory(unittest.TestCase):
         return [json.loads(line) for line in answer.splitlines()]
 
     def drumlin(self, *arguments: str) -> str:
-        done = subprocess.run([BINARY, *arguments, "--config", self.world.nodes[0].config],
-                              capture_output=True, text=True, timeout=180, check=False)
+        done = run_drumlin(*arguments, node=self.world.nodes[0], timeout=180)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stderr
 

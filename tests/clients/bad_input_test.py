@@ -8,7 +8,7 @@ import socket
 import time
 import unittest
 
-from world import WorldTest
+from support.world import WorldTest
 
 
 class BadInput(WorldTest):

@@ -18,12 +18,11 @@ import unittest.mock
 from collections.abc import Callable
 
 import botocore.exceptions
-
-from salvage_test import flip, flip_largest_table
-from with_files import KIB, body_files, is_fragment
-from with_grown import InstalledNode, WithGrown, section
-from with_health import WithHealth
-from world import cluster
+from support.damage import flip, flip_largest_table
+from support.files import KIB, body_files, is_fragment
+from support.grown import InstalledNode, WithGrown, section
+from support.health import WithHealth
+from support.world import cluster
 
 from growing import PATIENCE_S, admin, await_rest, view, wait_until  # isort: skip
 

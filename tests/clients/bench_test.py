@@ -11,7 +11,7 @@ import tempfile
 import unittest
 import unittest.mock
 
-from world import BENCH_CLIENT, BINARY, ROOT, World, cluster
+from support.world import BENCH_CLIENT, BINARY, ROOT, World, cluster
 
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
 

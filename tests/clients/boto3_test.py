@@ -7,15 +7,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from world import WorldTest
-
-# Literal keys that clients, proxies and servers like to change on the way.
-ODD_KEYS = [
-    "plain", "with space", "plus+plus", "per%20cent", "tilde~", "equals=and&amp", "at@colon:semi;", "star*(x)'!",
-    "quote\"s", "ünïcödé", "日本語/キー", "emoji-\U0001f9ca", "a//b", "/leading", "trailing/", "//", ".", "..", "a/../b",
-    "a/./b", "question?mark", "hash#tag", "back\\slash", "<tag>&</tag>", "comma,", "dollar$", "a" * 1024,
-    "tab\there", "é" * 512, "combining e\u0301", "[brackets]{braces}", "pipe|", "caret^", "grave`",
-]
+from support.world import WorldTest
+from support.odd_keys import ODD_KEYS
 
 
 class Buckets(WorldTest):

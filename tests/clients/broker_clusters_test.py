@@ -15,7 +15,7 @@ import time
 import typing
 import unittest
 
-from with_remotes import KAFKA, NATS, Broker, Nats, WithRemotes, wait_for
+from support.remotes import KAFKA, NATS, Broker, Nats, WithRemotes, wait_for
 
 PRODUCE, METADATA, API_VERSIONS, ALTER_CLIENT_QUOTAS = 0, 3, 18, 49
 JAVA = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",

@@ -11,9 +11,9 @@ import time
 import typing
 import unittest
 
-from with_api import Json, call_api
-from with_remotes import FULL_SIZE, KAFKA, NATS, Broker, Kafka, Nats, WithRemotes, wait_for
-from world import ROOT
+from support.api import Json, call_api
+from support.remotes import FULL_SIZE, KAFKA, NATS, Broker, Kafka, Nats, WithRemotes, wait_for
+from support.world import ROOT
 
 BENCH = os.environ.get("DRUMLIN_BENCH_CLIENT", os.path.join(ROOT, "build", "release", "bin", "drumlin-bench"))
 

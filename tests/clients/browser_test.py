@@ -5,16 +5,14 @@ import http.server
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 import threading
 import unittest
 
-from world import WorldTest
-
-CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+from support.console import CHROMIUM
+from support.world import WorldTest
 
 PAGE = """<!doctype html><title>upload</title><pre id="out">nothing yet</pre><script>
 const asked = %s;

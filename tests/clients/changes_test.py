@@ -16,9 +16,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from with_api import at_newest_level, eventually
-from with_users import WithUsers
-from world import BINARY, World, run_javascript
+from support.api import at_newest_level, eventually
+from support.program import run_drumlin
+from support.users import WithUsers
+from support.world import BINARY, World, run_javascript
 
 Change = dict[str, typing.Any]
 
@@ -182,8 +183,7 @@ class ChangesOnOneNode(WithUsers):
             writer.join()
             watch.send_signal(signal.SIGINT)
         self.assertRegex(line, r'^\d{4}-.*Z  written +"p/k\\u001b"  2\.0 KiB  by alice\n$')
-        none = subprocess.run([BINARY, "watch", "no-such-bucket", "--config", self.world.nodes[0].config],
-                              capture_output=True, text=True, timeout=60, check=False)
+        none = run_drumlin("watch", "no-such-bucket", node=self.world.nodes[0])
         self.assertEqual((none.returncode, none.stdout), (1, ""))
         self.assertIn("there is no bucket", none.stderr)
 

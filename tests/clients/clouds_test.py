@@ -1,6 +1,6 @@
 """Tiers, replication and imports with the habits of other S3 servers, and over a real network's links.
 
-Garage and MinIO are the real programs. The clouds are tests/clients/stand_in_s3.py.
+Garage and MinIO are the real programs. The clouds are tests/clients/support/stand_in_s3.py.
 """
 
 import gzip
@@ -19,13 +19,12 @@ import unittest.mock
 
 import boto3.s3.transfer
 import botocore.config
-
-from distant_link import DistantLink
-from stand_in_s3 import ACCESS_KEY, SECRET_KEY, Request, StandIn
-from with_api import call_api
-from with_minio import skip_without
-from with_remotes import FULL_SIZE, MIB, Broker, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
-from world import ROOT, World, new_client
+from support.api import call_api
+from support.distant_link import DistantLink
+from support.minio import skip_without
+from support.remotes import FULL_SIZE, MIB, Broker, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
+from support.stand_in_s3 import ACCESS_KEY, SECRET_KEY, Request, StandIn
+from support.world import ROOT, World, new_client
 
 GARAGE = os.path.join(ROOT, "build", "venv", "garage", "bin", "garage")
 AWS = os.path.join(ROOT, "build", "venv", "bin", "aws")

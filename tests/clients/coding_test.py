@@ -9,15 +9,24 @@ import time
 import typing
 import unittest
 
-from with_api import call_api
-from with_files import (
-    KIB, MIB, QUICK, SMALL_CHUNKS, WithCoding, ask, await_coding, is_fragment, metric,
+from support.api import call_api
+from support.files import (
+    KIB,
+    MIB,
+    QUICK,
+    SMALL_CHUNKS,
+    WithCoding,
+    ask,
+    await_coding,
+    is_fragment,
+    metric,
 )
-from world import BINARY, World
+from support.program import run_drumlin
+from support.world import BINARY, World
 
 from growing import admin, await_rest, join, view, wait_until  # isort: skip
+from support.files import STRIPE
 
-STRIPE = 4 * 32 * KIB
 # Around a chunk and around a stripe of 4+2, and with several stripes of 8+3.
 SIZES = (16 * KIB + 1, 32 * KIB, STRIPE - 1, STRIPE, STRIPE + 1, 5 * STRIPE + 12345)
 
@@ -134,8 +143,7 @@ class Losses(WithCoding):
         self.assertIn("cannot be read", admin(self.world.nodes[0], "coding").stdout)
         self.assertEqual(metric(self.world, "drumlin_coding_unreadable_bodies"), len(SIZES))
         self.assertEqual(len(self.files()), 3 * len(SIZES))
-        runs = [subprocess.run([BINARY, "admin", "verify", "--json", "--config", node.config], check=False,
-                               capture_output=True, text=True, timeout=60) for node in self.world.nodes]
+        runs = [run_drumlin("admin", "verify", "--json", node=node) for node in self.world.nodes]
         named = [json.loads(run.stdout)["unreadable_objects"] for run in runs]
         self.assertEqual([run.returncode for run in runs], [1] * 6)
         self.assertEqual(list(map(len, named)), [len(SIZES)] * 6, named)
@@ -172,8 +180,7 @@ class Clients(WithCoding):
         return {**at, "MultipartUpload": {"Parts": listed}}
 
     def command(self, *words: str) -> None:
-        done = subprocess.run([BINARY, *words, "--config", self.world.nodes[1].config],
-                              capture_output=True, text=True, timeout=120, check=False)
+        done = run_drumlin(*words, node=self.world.nodes[1], timeout=120)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_a_download_outlasts_the_deletion_of_a_partly_coded_object(self) -> None:

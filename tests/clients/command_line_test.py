@@ -16,7 +16,7 @@ import unittest.mock
 import zipfile
 from collections.abc import Callable
 
-from world import BINARY, cluster
+from support.world import BINARY, cluster
 
 from growing import PATIENCE_S, wait_until  # isort: skip
 

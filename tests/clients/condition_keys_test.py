@@ -11,8 +11,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from with_users import WithUsers
-from world import REGION, WorldTest, needs_large_bodies, new_client
+from support.users import WithUsers
+from support.world import REGION, WorldTest, needs_large_bodies, new_client
 
 Statement = dict[str, typing.Any]
 DAYS = "s3:object-lock-remaining-retention-days"

@@ -14,7 +14,7 @@ import uuid
 
 from botocore.exceptions import ClientError
 
-from world import WorldTest
+from support.world import WorldTest
 
 ROUNDS = int(os.environ.get("DRUMLIN_RACE_ROUNDS", "40"))
 CLIENTS = 32

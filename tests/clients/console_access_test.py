@@ -5,11 +5,10 @@ import sys
 import unittest
 import urllib.parse
 
-from browser_test import CHROMIUM
-from with_api import eventually
-from with_console import WithConsole
-from with_rights import WithRights
-from with_tenants import User, allow, policy_of
+from support.api import eventually
+from support.console import CHROMIUM, WithConsole
+from support.rights import WithRights
+from support.tenants import User, allow, policy_of
 
 
 class ConsoleAccess(WithConsole, WithRights):

@@ -5,10 +5,9 @@ import sys
 import unittest
 import zlib
 
-from browser_test import CHROMIUM
-from with_console import WithConsole
-from with_sessions import send
-from with_tenants import WithTenants, allow
+from support.console import CHROMIUM, WithConsole
+from support.sessions import send
+from support.tenants import WithTenants, allow
 
 
 def grey_png(side: int) -> bytes:

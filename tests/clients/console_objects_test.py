@@ -12,12 +12,11 @@ import unittest
 import urllib.parse
 import zipfile
 
-from browser_test import CHROMIUM
-from with_api import call_api
-from with_console import WithConsole
-from with_rights import WithRights
-from with_tenants import allow
-from world import needs_large_bodies
+from support.api import call_api
+from support.console import CHROMIUM, WithConsole
+from support.rights import WithRights
+from support.tenants import allow
+from support.world import needs_large_bodies
 
 # What a copy must keep.
 SETTINGS: dict[str, typing.Any] = {

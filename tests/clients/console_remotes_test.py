@@ -5,9 +5,8 @@ import socket
 import sys
 import unittest
 
-from browser_test import CHROMIUM
-from with_api import call_api, eventually
-from with_console import WithConsole
+from support.api import call_api, eventually
+from support.console import CHROMIUM, WithConsole
 
 MOVES = {"Transitions": [{"Days": 30, "StorageClass": "COLD"}],
          "NoncurrentVersionTransitions": [{"NoncurrentDays": 2, "NewerNoncurrentVersions": 3, "StorageClass": "COLD"}]}

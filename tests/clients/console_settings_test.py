@@ -8,11 +8,10 @@ import socket
 import sys
 import unittest
 
-from browser_test import CHROMIUM
-from with_api import Json, call_api, eventually
-from with_console import WithConsole
-from with_sessions import send
-from with_tenants import WithTenants, allow, policy_of
+from support.api import Json, call_api, eventually
+from support.console import CHROMIUM, WithConsole
+from support.sessions import send
+from support.tenants import WithTenants, allow, policy_of
 
 
 class Settings(WithConsole, WithTenants):

@@ -3,10 +3,9 @@
 import sys
 import unittest
 
-from browser_test import CHROMIUM
-from with_console import WithConsole
-from with_sites import two_sites
-from world import World
+from support.console import CHROMIUM, WithConsole
+from support.sites import two_sites
+from support.world import World
 
 
 class ConsoleSite(WithConsole):

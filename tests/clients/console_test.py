@@ -15,11 +15,10 @@ import sys
 import unittest
 import urllib.parse
 
-from browser_test import CHROMIUM
-from with_api import call_api
-from with_console import WithConsole
-from with_files import await_coding
-from world import BINARY, cluster, needs_large_bodies
+from support.api import call_api
+from support.console import CHROMIUM, WithConsole
+from support.files import await_coding
+from support.world import BINARY, cluster, needs_large_bodies
 
 from growing import admin  # isort: skip
 

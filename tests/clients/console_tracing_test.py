@@ -3,8 +3,7 @@
 import sys
 import unittest
 
-from browser_test import CHROMIUM
-from with_console import WithConsole
+from support.console import CHROMIUM, WithConsole
 
 
 class SlowRequests(WithConsole):

@@ -8,8 +8,8 @@ import urllib.request
 
 import websockets.exceptions
 import websockets.sync.client
-from with_api import Json, WithApi, basic, call_api, eventually
-from world import REGION, new_client
+from support.api import Json, WithApi, basic, call_api, eventually
+from support.world import REGION, new_client
 
 
 class Groups(WithApi):

@@ -5,7 +5,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from world import WorldTest
+from support.world import WorldTest
 
 SHOP = "https://shop.example"
 RULE = {"ID": "uploads", "AllowedOrigins": [SHOP, "http://*.test"], "AllowedMethods": ["PUT", "GET"],

@@ -13,7 +13,7 @@ import unittest
 
 import botocore.exceptions
 
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 PATIENCE_S = 60.0
 REST_S = 1.0  # after so long all that was acknowledged is known to be durable

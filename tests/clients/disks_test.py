@@ -6,7 +6,7 @@ import signal
 import time
 import unittest
 
-import startup_test
+from support import startup
 
 import cluster
 
@@ -14,7 +14,7 @@ import cluster
 SAID_S = 3
 
 
-class Disks(startup_test.Refusals):
+class Disks(startup.Refusals):
     NODES = 3
 
     def setUp(self):

@@ -6,8 +6,8 @@ import typing
 import unittest
 from collections.abc import Callable
 
-from with_files import MIB, QUICK, WithCoding, await_coding
-from world import World
+from support.files import MIB, QUICK, WithCoding, await_coding
+from support.world import World
 
 from growing import admin, await_rest, join, wait_until  # isort: skip
 

@@ -19,9 +19,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-from with_api import call_api
-from with_users import WithUsers
-from world import World, needs_large_bodies
+from support.api import call_api
+from support.users import WithUsers
+from support.world import World, needs_large_bodies
 
 MIB = 1 << 20
 SIZES = (0, 1, 70_000, 3 * MIB + 5)

@@ -13,7 +13,7 @@ import urllib.request
 
 import boto3.s3.transfer
 
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 MIB = 1 << 20
 

@@ -10,8 +10,8 @@ import threading
 import typing
 import unittest
 
-from with_api import Json, call_api, eventually
-from world import ROOT, World, WorldTest
+from support.api import Json, call_api, eventually
+from support.world import ROOT, World, WorldTest
 
 
 class Example:

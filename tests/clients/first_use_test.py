@@ -5,8 +5,8 @@ import threading
 import time
 import unittest
 
-from with_api import call_api
-from world import WorldTest
+from support.api import call_api
+from support.world import WorldTest
 
 Request = tuple[str, str, tuple[int, ...]]  # method, target, and the right statuses
 ROUNDS = 6

@@ -3,32 +3,22 @@
 import concurrent.futures
 import datetime
 import io
-import json
 import pathlib
 import random
 import subprocess
 import sys
-import tempfile
 import threading
-import time
 import unittest
-import zipfile
 from collections.abc import Callable
 from typing import Any
 
-import botocore.config
-import botocore.exceptions
-
-from with_minio import MC, MINIO, Json, Minio, clean_environment, skip_without
-from world import BINARY, REGION, World, new_client
+from support.from_minio import SECRET, FromMinio, allowed, statement
+from support.minio import MC, MINIO, Json, clean_environment, skip_without
+from support.program import run_drumlin
+from support.world import BINARY, REGION
 
 AWS = str(pathlib.Path(sys.executable).with_name("aws"))
 MIB = 1 << 20
-SECRET = "secret-of-"  # begins every secret key
-
-
-def statement(effect: str, actions: str, *paths: str, **more: Any) -> Json:
-    return {"Effect": effect, "Action": actions.split(), "Resource": ["arn:aws:s3:::" + path for path in paths], **more}
 
 
 def versions(s3: Any, bucket: str) -> list[tuple[Any, ...]]:
@@ -37,80 +27,6 @@ def versions(s3: Any, bucket: str) -> list[tuple[Any, ...]]:
         found += [(each["Key"], each["VersionId"], each["LastModified"], each["IsLatest"], each.get("ETag"))
                   for each in page.get("Versions", []) + page.get("DeleteMarkers", [])]
     return sorted(found)
-
-
-class FromMinio(unittest.TestCase):
-    def setUp(self) -> None:
-        self.minio = self.enterContext(Minio())
-        self.world = self.enterContext(World(settings={"cluster.shards": "4"}, tls=False))
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.source, self.target = self.minio.s3(), self.world.s3()
-
-    def admin(self, *words: str) -> None:
-        self.minio.mc.json("admin", *words, cwd=self.directory)
-
-    def policy_file(self, *statements: Json) -> str:
-        (self.directory / "policy.json").write_text(json.dumps({"Version": "2012-10-17", "Statement": statements}))
-        return "policy.json"
-
-    def add_user(self, name: str, *policies: str) -> None:
-        self.admin("user", "add", "s", name, SECRET + name)
-        if policies:
-            self.admin("policy", "attach", "s", *policies, "--user", name)
-
-    def add_key(self, parent: str, key: str, *flags: str) -> None:
-        self.admin("user", "svcacct", "add", "s", parent, "--access-key", key, "--secret-key", SECRET + key, *flags)
-
-    def export(self) -> None:
-        self.admin("cluster", "iam", "export", "s", "--output", "iam.zip")
-
-    def edit_export(self, name: str, change: Callable[[Json], Json | None]) -> None:
-        """Replaces a file of the archive, or removes it."""
-        with zipfile.ZipFile(self.directory / "iam.zip") as archive:
-            files = {each: json.loads(archive.read(each)) for each in archive.namelist()}
-        files["iam-assets/" + name] = change(files["iam-assets/" + name])
-        with zipfile.ZipFile(self.directory / "iam.zip", "w") as archive:
-            for each, content in files.items():
-                if content is not None:
-                    archive.writestr(each, json.dumps(content))
-
-    def start(self, *flags: str) -> subprocess.Popen[str]:
-        process = self.enterContext(subprocess.Popen(
-            [BINARY, "import", "--from-s3", self.minio.url, *flags, "--config", self.world.nodes[0].config],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=self.directory,
-            env=self.minio.environment()))
-        self.addCleanup(process.kill)
-        return process
-
-    def finish(self, process: subprocess.Popen[str], code: int = 0) -> str:
-        assert process.stdout
-        output = process.stdout.read()
-        self.assertEqual(process.wait(), code, output)
-        self.assertNotIn(SECRET, output)
-        return output
-
-    def as_user(self, url: str, key: str) -> Any:
-        return new_client("s3", endpoint_url=url, region_name=REGION, aws_access_key_id=key,
-                          aws_secret_access_key=SECRET + key,
-                          config=botocore.config.Config(s3={"addressing_style": "path"}))
-
-    def wait_until(self, condition: Callable[[], Any]) -> None:
-        for _ in range(1200):
-            if condition():
-                return
-            time.sleep(0.05)
-        self.fail("the condition never held")
-
-    def may_read(self, key: str) -> bool:
-        return allowed(self.as_user(self.world.nodes[0].s3, key).get_object, Bucket="files", Key="k")
-
-
-def allowed(call: Callable[..., Any], **parameters: Any) -> bool:
-    try:
-        call(**parameters)
-    except botocore.exceptions.ClientError as error:
-        return bool(error.response["ResponseMetadata"]["HTTPStatusCode"] != 403)
-    return True
 
 
 class Objects(FromMinio):
@@ -362,8 +278,7 @@ class Repeats(FromMinio):
 
     def test_users_of_the_target_and_bad_archives(self) -> None:
         for words in ("users create alice", "keys create alice --access-key own --secret-key -"):
-            subprocess.run([BINARY, "admin", *words.split(), "--config", self.world.nodes[0].config],
-                           input=SECRET + "own", text=True, capture_output=True, check=True)
+            run_drumlin("admin", *words.split(), node=self.world.nodes[0], input=SECRET + "own", check=True)
         self.export()
         self.assertIn("With --overwrite it would delete key own of user alice; attach policy minio-readonly",
                       self.finish(self.start("--iam", "iam.zip"), code=1))

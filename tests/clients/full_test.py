@@ -10,7 +10,7 @@ import unittest
 
 import botocore.exceptions
 
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 PATIENCE_S = 60.0
 

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from world import ROOT, WorldTest
+from support.world import ROOT, WorldTest
 
 PROGRAMS = os.path.join(ROOT, "tests", "clients", "generated")
 # tools/venv installs the generators beside the Python that runs the tests.

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import unittest
 
-from world import ROOT, World
+from support.world import ROOT, World
 
 SOURCES = os.path.join(ROOT, "tests", "clients", "go")
 PROGRAM = os.path.join(ROOT, "build", "venv", "go-clients")

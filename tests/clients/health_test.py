@@ -13,9 +13,9 @@ import tempfile
 import threading
 import unittest
 
-from with_files import ask, metric
-from with_health import WithHealth, conditions, probe
-from world import World, cluster
+from support.files import ask, metric
+from support.health import WithHealth, conditions, probe
+from support.world import World, cluster
 
 from growing import admin, wait_until  # isort: skip
 

@@ -9,13 +9,13 @@ import tempfile
 import unittest
 from collections.abc import Sequence
 
-from startup_test import drumlin
-from world import BINARY
+from support.program import run_drumlin
+from support.world import BINARY
 
 
 class TypedWrongly(unittest.TestCase):
     def says(self, arguments: Sequence[str], *parts: str) -> str:
-        done = drumlin(*arguments)
+        done = run_drumlin(*arguments)
         self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
         for part in parts:
             self.assertIn(part, done.stderr)
@@ -52,24 +52,24 @@ class TypedWrongly(unittest.TestCase):
                         ["admin", "can-stop", "--delay"],
                         ["import", "--from-s3", "URL", "--follow", "--interval"]):
             for time in ("90", "1m30s"):  # the configuration is read after the flags
-                self.assertIn("missing.toml", drumlin(*command, time, "--config", "missing.toml").stderr)
+                self.assertIn("missing.toml", run_drumlin(*command, time, "--config", "missing.toml").stderr)
             self.says([*command, "1.5s"], "a duration in whole seconds")
 
     def test_variables(self) -> None:
-        done = drumlin("admin", "status", "--data", "/nowhere", env={**os.environ, "DRUMLIN_ACCESS_KEY": "x"})
+        done = run_drumlin("admin", "status", "--data", "/nowhere", env={**os.environ, "DRUMLIN_ACCESS_KEY": "x"})
         self.assertIn("did you mean DRUMLIN_AUTH_ACCESS_KEY?", done.stderr)
 
 
 class AdminHelp(unittest.TestCase):
     def commands(self) -> list[str]:
         """All commands below `drumlin admin`, such as "drumlin admin keys list", even if no help lists them."""
-        script = drumlin("completion", "bash").stdout
+        script = run_drumlin("completion", "bash").stdout
         found = re.findall(r"^    '(drumlin admin [a-z -]+)'\)$", script, re.MULTILINE)
         self.assertIn("drumlin admin keys list", found)
         return found
 
     def test_every_command_is_listed_under_a_task_with_an_example(self) -> None:
-        shown = drumlin("admin", "--help").stdout
+        shown = run_drumlin("admin", "--help").stdout
         self.assertNotIn("Subcommands:", shown, "add an example to src/cli/commands/admin_help.cpp")
         listed = re.findall(r"^  ([a-z-]+) +\S.*\n +drumlin admin \1\b", shown, re.MULTILINE)
         self.assertEqual(sorted(listed), sorted({command.split()[2] for command in self.commands()}))
@@ -78,7 +78,7 @@ class AdminHelp(unittest.TestCase):
     def test_every_command_has_examples_that_parse(self) -> None:
         examples: set[str] = set()
         for command in self.commands():
-            shown = drumlin(*command.split()[1:], "--help").stdout.partition("Examples:\n")[2]
+            shown = run_drumlin(*command.split()[1:], "--help").stdout.partition("Examples:\n")[2]
             own = [line.strip() for line in shown.splitlines() if line]
             self.assertTrue(own, f"{command} has no example")
             for example in own:
@@ -89,7 +89,8 @@ class AdminHelp(unittest.TestCase):
                 with self.subTest(example):
                     # A command reads its first file after parsing, and before it contacts a node.
                     words = shlex.split(re.sub(r" --config \S+", "", example))[1:]
-                    done = drumlin(*words, *([] if "simulate" in words else ["--config", "missing.toml"]), cwd=empty)
+                    config = [] if "simulate" in words else ["--config", "missing.toml"]
+                    done = run_drumlin(*words, *config, cwd=empty)
                     self.assertRegex(done.stderr, r"^drumlin: .*(missing\.toml|policy\.json|audit\.log\.1)")
 
 
@@ -133,19 +134,19 @@ class Completion(unittest.TestCase):
 
     def test_every_command_of_the_help_is_offered(self) -> None:
         for path in ([], ["admin"], ["admin", "keys"]):
-            shown = drumlin(*path, "--help").stdout.partition("Examples:\n")[0]
+            shown = run_drumlin(*path, "--help").stdout.partition("Examples:\n")[0]
             names = re.findall(r"^  ([a-z][a-z-]*) ", shown, re.MULTILINE)
             self.assertGreater(len(names), 2)
             self.assertEqual(sorted(self.complete(" ".join(["drumlin", *path]) + " ")), sorted(names))
 
     def test_other_shells(self) -> None:
         for shell in ("zsh", "fish"):
-            script = drumlin("completion", shell)
+            script = run_drumlin("completion", shell)
             self.assertEqual((script.returncode, script.stderr), (0, ""))
             self.assertIn("drumlin admin status", script.stdout)
             if shutil.which(shell):
                 subprocess.run([shell, "-n"], input=script.stdout, text=True, check=True, timeout=60)
-        done = drumlin("completion", "tcsh")
+        done = run_drumlin("completion", "tcsh")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("bash", done.stderr)
 

@@ -6,9 +6,9 @@ import socket
 import typing
 import unittest
 
-from with_api import call_api
-from with_remotes import read
-from world import World
+from support.api import call_api
+from support.remotes import read
+from support.world import World
 
 from growing import admin, await_rest, join, view, wait_until  # isort: skip
 

@@ -1,17 +1,16 @@
 """Denials of IAM and STS actions, misspelt roles, the forms of ARNs, warnings, renames, and auth.strict."""
 
 import json
-import subprocess
 import tempfile
 import typing
 import unittest
 
-import iam_test
-from iam_test import READ, ROOT_ARN, WRITE, Key, WithIam, key_of, trust
-from with_api import Json, at_newest_level, eventually
-from with_oidc import CLIENT_ID, Provider
-from with_sessions import allow
-from world import BINARY
+from support import iam
+from support.api import Json, at_newest_level, eventually
+from support.iam import READ, ROOT_ARN, WRITE, Key, WithIam, key_of, trust
+from support.oidc import CLIENT_ID, Provider
+from support.program import run_drumlin
+from support.sessions import allow
 
 ACCOUNT = "111122223333"
 ANY_ROLE = "arn:aws:iam::000000000000:role/any"
@@ -187,8 +186,7 @@ class Denials(WithPolicies):
                 file.flush()
                 for words in (["put", name, file.name, "--config", self.world.nodes[0].config],
                               ["simulate", file.name, "--action", "s3:GetObject", "--resource", "data/k"]):
-                    told.append(subprocess.run([BINARY, "admin", "policy", *words], capture_output=True, text=True,
-                                               timeout=60, check=False).stderr)
+                    told.append(run_drumlin("admin", "policy", *words).stderr)
             self.assertEqual([f'statement 1: the resource "{resource}" never matches' in each for each in told],
                              [True] * 8, told)
         self.assertIn("aws:sourcevpc", warning_in(self.share(on_reads("Deny", StringLike={"aws:SourceVpc": "*"}))))
@@ -530,7 +528,7 @@ class BeforeTheUpgrade(WithPolicies):
                          PolicyDocument=json.dumps(policy))
 
 
-class Claims(iam_test.WithProvider):
+class Claims(iam.WithProvider):
     def setUp(self) -> None:
         super().setUp()
         self.addCleanup(self.iam.delete_open_id_connect_provider, **self.add_provider())

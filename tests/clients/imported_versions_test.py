@@ -5,31 +5,14 @@ import subprocess
 import tempfile
 import time
 import unittest
-import uuid
 from typing import Any
 
-from with_api import WithApi
-from world import BINARY, World
+from support.api import WithApi
+from support.imported_versions import IDS, send
+from support.program import run_drumlin
+from support.world import BINARY, World
 
-DATE = "x-amz-drumlin-source-modified"
-ID = "x-amz-drumlin-source-version-id"
 OLD = datetime.datetime(2020, 2, 3, 4, 5, 6, 789000, datetime.UTC)
-IDS = [str(uuid.UUID(int=9 - number)) for number in range(4)] + ["3HL4kqtJlcpXroDTDmJ.rmSpXd3dIbr_"]
-
-
-def send(call: Any, date: datetime.datetime | str | None, version: str | None = None, **parameters: Any) -> Any:
-    text = date.isoformat() if isinstance(date, datetime.datetime) else date
-    headers = {name: value for name, value in ((DATE, text), (ID, version)) if value} | parameters.pop("Headers", {})
-
-    def add(params: dict[str, Any], **unused: Any) -> None:
-        params["headers"].update(headers)
-
-    events = call.__self__.meta.events
-    events.register("before-call.s3", add)
-    try:
-        return call(**parameters)
-    finally:
-        events.unregister("before-call.s3", add)
 
 
 class ImportedVersions(WithApi):
@@ -142,8 +125,7 @@ class ImportedVersions(WithApi):
         place = self.enterContext(tempfile.TemporaryDirectory()) + "/backup"
 
         def drumlin(*words: str) -> None:
-            done = subprocess.run([BINARY, *words, "--config", self.world.nodes[0].config], capture_output=True,
-                                  text=True, timeout=120, check=False)
+            done = run_drumlin(*words, node=self.world.nodes[0], timeout=120)
             self.assertEqual(done.returncode, 0, done.stderr)
 
         send(self.s3.delete_object, OLD, IDS[0], Bucket=self.name, Key="scanned")
@@ -164,9 +146,8 @@ class ImportedVersions(WithApi):
         for level, says in (("14", "verified"), ("13", "not copied: the dates of 6 versions: ")):
             with (World(settings={"cluster.shards": "1", "cluster.features": level}, tls=False) as target,
                   tempfile.TemporaryDirectory() as directory):
-                done = subprocess.run([BINARY, "import", "--from-s3", self.world.nodes[0].s3, "--bucket", self.name,
-                                       "--config", target.nodes[0].config], capture_output=True, text=True,
-                                      cwd=directory, env=self.world.environment(), timeout=120, check=False)
+                done = run_drumlin("import", "--from-s3", self.world.nodes[0].s3, "--bucket", self.name,
+                                   node=target.nodes[0], cwd=directory, env=self.world.environment(), timeout=120)
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn(says, done.stderr)
                 self.assertEqual(self.listed(s3=target.s3()) == history, level == "14")

@@ -5,7 +5,7 @@ import subprocess
 import sys
 import unittest
 
-from world import ROOT, World
+from support.world import ROOT, World
 
 JARS = os.path.join(ROOT, "build", "venv", "java")
 PROGRAM = os.path.join(ROOT, "tests", "clients", "java", "Transfers.java")

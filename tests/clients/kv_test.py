@@ -4,7 +4,7 @@ import json
 import subprocess
 import unittest
 
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 ODD_KEYS = ["a b", "100%", "%41", "a/b/", "/", "+", ".", "..", "a/../b", "?x=1&y#z", "ü漢", "~", '"', "a\nb"]
 

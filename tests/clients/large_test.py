@@ -12,7 +12,7 @@ import unittest
 
 import boto3.s3.transfer
 import botocore.exceptions
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 MIB = 1 << 20
 

@@ -9,9 +9,9 @@ import tempfile
 import typing
 import unittest
 
-from drives_test import SIZES, NodeWithDrives, WithDrives
-from with_files import KIB, QUICK, SMALL_CHUNKS, WithFiles, ask, await_coding, body_files
-from world import World, cluster
+from support.drives import SIZES, NodeWithDrives, WithDrives
+from support.files import KIB, QUICK, SMALL_CHUNKS, WithFiles, ask, await_coding, body_files
+from support.world import World, cluster
 
 from growing import JoinedNode, admin, await_rest, join, token, view, wait_until  # isort: skip
 

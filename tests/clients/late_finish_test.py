@@ -4,15 +4,14 @@ import concurrent.futures
 import datetime
 import json
 import signal
-import subprocess
 import time
 import typing
 import unittest
 import urllib.request
 
-from with_api import Json, basic, call_api, eventually
-from with_delays import DelayedWorld
-from world import BINARY
+from support.api import Json, basic, call_api, eventually
+from support.delays import DelayedWorld
+from support.program import run_drumlin
 
 DELAY = 0.45  # less than the time after which a node repeats a request
 
@@ -83,8 +82,7 @@ class LateFinish(unittest.TestCase):
         self.fail("the list never overlapped the writes")
 
     def drumlin(self, *arguments: str) -> None:
-        done = subprocess.run([BINARY, *arguments, "--config", self.world.nodes[0].config], capture_output=True,
-                              text=True, timeout=300, check=False)
+        done = run_drumlin(*arguments, node=self.world.nodes[0], timeout=300)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def expiry(self, space: str, key: str) -> datetime.datetime:

@@ -9,8 +9,8 @@ import typing
 import unittest
 import urllib.error
 
-from failover_test import Written
-from world import World
+from support.world import World
+from support.writers import Written
 
 PATIENCE_S = 60.0
 

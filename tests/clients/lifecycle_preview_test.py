@@ -4,8 +4,8 @@ import collections
 import unittest
 import urllib.parse
 
-from with_api import Json, eventually
-from with_tenants import WithTenants, allow
+from support.api import Json, eventually
+from support.tenants import WithTenants, allow
 
 
 class Preview(WithTenants):

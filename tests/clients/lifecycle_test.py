@@ -9,8 +9,8 @@ import time
 import typing
 import unittest
 
-from with_users import WithUsers
-from world import needs_large_bodies
+from support.users import WithUsers
+from support.world import needs_large_bodies
 
 Rule = dict[str, typing.Any]
 DAY = 2  # seconds

@@ -15,9 +15,8 @@ import urllib.error
 import urllib.request
 
 import botocore.exceptions
-
-from with_minio import MC, MINIO, ROOT_USER, DrumlinAsMinio, Json, Minio, Server, skip_without
-from world import ROOT
+from support.minio import MC, MINIO, ROOT_USER, DrumlinAsMinio, Json, Minio, Server, skip_without
+from support.world import ROOT
 
 AWS = os.path.join(os.path.dirname(sys.executable), "aws")
 SECRET = "a-secret"

@@ -15,7 +15,7 @@ import unittest
 
 import botocore.exceptions
 
-from world import WorldTest, needs_large_bodies
+from support.world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 MOST = 10000  # connections

@@ -7,9 +7,9 @@ import time
 import typing
 import unittest
 
-from with_api import Json
-from with_minio import MC, DrumlinAsMinio
-from world import WorldTest
+from support.api import Json
+from support.minio import MC, DrumlinAsMinio
+from support.world import WorldTest
 
 KEYS = ["a", "a", "a", "a!", "b", "d/", "d/", "d/x", "d/x", "d/y/z", "e"]
 MARKERS = ["", "0", "a", "a!", "aa", "b", "d", "d/", "d/x", "d/y/", "d/y/z", "e", "f"]

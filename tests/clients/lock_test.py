@@ -16,8 +16,8 @@ import unittest
 import urllib.request
 
 import websockets.sync.client
-from with_api import WithApi, basic, call_api, eventually
-from world import BINARY, WorldTest
+from support.api import WithApi, basic, call_api, eventually
+from support.world import BINARY, WorldTest
 
 BUSY, LOST = 75, 76
 # Prints its pid and that of a child, which does not end at SIGTERM.

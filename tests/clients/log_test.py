@@ -9,7 +9,7 @@ import subprocess
 import time
 import unittest
 
-from world import BINARY, WorldTest
+from support.world import BINARY, WorldTest
 
 MIB = 1 << 20
 PATIENCE_S = 60.0

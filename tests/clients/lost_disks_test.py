@@ -2,7 +2,7 @@
 
 import unittest
 
-from with_lost_disks import KEYS, ONE_KEY, WithLostDisks, lose_disk, replace
+from support.lost_disks import KEYS, ONE_KEY, WithLostDisks, lose_disk, replace
 
 from growing import wait_until  # isort: skip
 

@@ -5,18 +5,16 @@ import os
 import pathlib
 import shutil
 import signal
-import subprocess
 import time
 import typing
 import unittest
 
 import botocore.exceptions
-
-from coding_test import STRIPE
-from with_api import call_api
-from with_files import KIB, QUICK, SMALL_CHUNKS, WithCoding, await_coding, body_files, is_fragment
-from with_grown import WithGrown, section
-from world import BINARY, World
+from support.api import call_api
+from support.files import KIB, QUICK, SMALL_CHUNKS, STRIPE, WithCoding, await_coding, body_files, is_fragment
+from support.grown import WithGrown, section
+from support.program import run_drumlin
+from support.world import World
 
 from growing import PATIENCE_S, admin, view, wait_until  # isort: skip
 
@@ -84,8 +82,7 @@ class Losing(WithCoding):
         return [f"{self.BUCKET}/{key}" for key in sorted(self.objects)]
 
     def drumlin(self, *words: str, code: int = 0) -> str:
-        done = subprocess.run([BINARY, *words, "--config", self.world.nodes[0].config],
-                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        done = run_drumlin(*words, node=self.world.nodes[0], timeout=PATIENCE_S)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -323,8 +320,7 @@ class Backups(Losing):
         self.assertIn("not saved: the object lost of ", self.drumlin("backup", place, code=3))
         self.drumlin("backup", place)
         self.stop(first, second)
-        without_keys = subprocess.run([BINARY, "backup", place, "--verify"], capture_output=True, text=True, env={},
-                                      cwd=place, timeout=PATIENCE_S, check=False)
+        without_keys = run_drumlin("backup", place, "--verify", env={}, cwd=place, timeout=PATIENCE_S)
         self.assertIn("LACKS 1 versions", without_keys.stdout, without_keys.stderr)
 
     def test_a_lost_copy_is_named_until_it_returns(self) -> None:

@@ -7,8 +7,8 @@ import subprocess
 import sys
 import unittest
 
-from with_api import call_api, eventually
-from world import BINARY, World
+from support.api import call_api, eventually
+from support.world import BINARY, World
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "tools", "lib"))
 from bench_users import Api, key_of, populate, seconds_to_revoke, tenant_requests

@@ -16,9 +16,9 @@ import unittest
 
 import boto3
 import botocore.config
-from boto3_test import ODD_KEYS
-from proxy import RoundRobin
-from world import REGION, World
+from support.odd_keys import ODD_KEYS
+from support.proxy import RoundRobin
+from support.world import REGION, World
 
 AWS = os.path.join(os.path.dirname(sys.executable), "aws")
 MIB = 1 << 20

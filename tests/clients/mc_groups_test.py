@@ -2,17 +2,17 @@
 
 import json
 import pathlib
-import subprocess
 import tempfile
 import unittest
 import uuid
 
-from sso_keys_test import WithKeys
-from sso_test import bearer
-from with_api import Json, basic, eventually
-from with_minio import MC, Mc, skip_without
-from with_sessions import Headers, allow
-from world import BINARY, REGION, World, new_client
+from support.api import Json, basic, eventually
+from support.minio import MC, Mc, skip_without
+from support.program import run_drumlin
+from support.sessions import Headers, allow
+from support.sso import bearer
+from support.sso_keys import WithKeys
+from support.world import REGION, World, new_client
 
 READ = allow("s3:GetObject", resource="arn:aws:s3:::shared/*")
 
@@ -25,8 +25,7 @@ def mc_of(world: World, directory: pathlib.Path) -> Mc:
 
 
 def drumlin(world: World, *arguments: str) -> str:
-    done = subprocess.run([BINARY, *arguments, "--config", world.nodes[0].config], capture_output=True, text=True,
-                          timeout=120, check=False)
+    done = run_drumlin(*arguments, node=world.nodes[0], timeout=120)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
     return done.stdout

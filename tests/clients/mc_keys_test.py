@@ -5,10 +5,10 @@ import pathlib
 import tempfile
 import unittest
 
-from own_keys_test import OWN_KEYS, WithKeys
-from with_api import Json
-from with_minio import MC, Mc, skip_without
-from with_tenants import User, allow, policy_of, unique
+from support.api import Json
+from support.minio import MC, Mc, skip_without
+from support.own_keys import OWN_KEYS, WithKeys
+from support.tenants import User, allow, policy_of, unique
 
 SECRET = "a-secret"
 READS = policy_of({**allow("s3:GetObject"), "Resource": ["arn:aws:s3:::*"]})

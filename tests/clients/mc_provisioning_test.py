@@ -6,10 +6,10 @@ import pty
 import subprocess
 import unittest
 
-from mc_admin_test import WithMc
-from with_api import Json, eventually
-from with_minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, clean_environment, skip_without
-from with_tenants import allow, unique
+from support.api import Json, eventually
+from support.mc import WithMc
+from support.minio import MC, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, clean_environment, skip_without
+from support.tenants import allow, unique
 
 JOB = """
 set -eu

@@ -8,8 +8,8 @@ import sys
 import tempfile
 import unittest
 
-from with_api import eventually
-from world import ROOT, WorldTest
+from support.api import eventually
+from support.world import ROOT, WorldTest
 
 MC = os.path.join(ROOT, "build", "venv", "mc", "bin", "mc")
 KEYS = ["a b.txt", "c+d.txt", "dir one/e +%20ü.txt"]

@@ -5,11 +5,10 @@ import json
 import unittest
 
 import botocore.exceptions
-
-from from_minio_test import SECRET, FromMinio, allowed, statement
-from with_api import call_api
-from with_minio import MC, MINIO, Json, skip_without
-from world import REGION, new_client
+from support.api import call_api
+from support.from_minio import SECRET, FromMinio, allowed, statement
+from support.minio import MC, MINIO, Json, skip_without
+from support.world import REGION, new_client
 
 
 class Import(FromMinio):

@@ -2,7 +2,7 @@
 
 import unittest
 
-from world import World, run_javascript
+from support.world import World, run_javascript
 
 
 class MinioJs(unittest.TestCase):

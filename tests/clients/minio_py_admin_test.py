@@ -4,11 +4,12 @@ import json
 import typing
 import unittest
 
-import minio
 import minio.credentials
 import minio.error
 import urllib3
-from with_minio import MINIO, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, Json, Minio, Server, skip_without
+from support.minio import MINIO, ROOT_PASSWORD, ROOT_USER, DrumlinAsMinio, Json, Minio, Server, skip_without
+
+import minio
 
 SECRET = "a-secret"
 READ = {"Version": "2012-10-17",

@@ -11,10 +11,9 @@ import urllib.parse
 import uuid
 
 import boto3.s3.transfer
-
-from with_api import Json
-from with_minio import MC, MINIO, Minio, skip_without
-from with_remotes import MIB, Client, WithRemotes, read, versioned_bucket, wait_for
+from support.api import Json
+from support.minio import MC, MINIO, Minio, skip_without
+from support.remotes import MIB, Client, WithRemotes, read, versioned_bucket, wait_for
 
 ACTIONS = ["s3:ListBucket", "s3:GetBucketLocation", "s3:GetBucketVersioning", "s3:GetBucketObjectLockConfiguration",
            "s3:GetObject*", "s3:PutObject*", "s3:DeleteObject*", "s3:AbortMultipartUpload", "s3:Replicate*"]

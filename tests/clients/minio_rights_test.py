@@ -17,11 +17,10 @@ import zipfile
 import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
-
-from from_minio_test import FromMinio
-from with_minio import MC, MINIO, Json, skip_without
-from with_random_iam import BUCKETS, OBJECTS, RETAGGED, SECRET, VERSIONED, RandomIam, Request
-from world import REGION
+from support.from_minio import FromMinio
+from support.minio import MC, MINIO, Json, skip_without
+from support.random_iam import BUCKETS, OBJECTS, RETAGGED, SECRET, VERSIONED, RandomIam, Request
+from support.world import REGION
 
 # The requests that a reported loss can explain. The first row that matches counts.
 EXPLAINS = [

@@ -16,8 +16,8 @@ import urllib.request
 from pathlib import Path
 
 import yaml
-from admin_test import parse_metrics
-from world import ROOT, WorldTest, cluster
+from support.metrics import parse_metrics
+from support.world import ROOT, WorldTest, cluster
 
 MONITORING = Path(ROOT, "packaging", "monitoring")
 TOKEN = "only-to-look-at-metrics"

@@ -5,9 +5,9 @@ import subprocess
 import time
 import unittest
 
-from with_files import ask
-from with_lost_disks import KEYS, Node, WithLostDisks, lose_disk, replace
-from world import World
+from support.files import ask
+from support.lost_disks import KEYS, Node, WithLostDisks, lose_disk, replace
+from support.world import World
 
 from growing import PATIENCE_S, admin, view, wait_until  # isort: skip
 

@@ -1,14 +1,12 @@
 """Nodes that know themselves and each other by name: "localhost", which /etc/hosts resolves."""
 
 import json
-import subprocess
 import unittest
 from collections.abc import Callable
 from typing import Any
 
-from world import BINARY, World
-
-import cluster
+from support.program import run_drumlin
+from support.world import World, cluster
 
 
 class Names(unittest.TestCase):
@@ -30,8 +28,7 @@ class Names(unittest.TestCase):
         return write_with_names
 
     def status(self, node: cluster.Node) -> dict[str, Any]:
-        done = subprocess.run([BINARY, "admin", "status", "--config", node.config, "--json"],
-                              capture_output=True, text=True, timeout=30, check=False)
+        done = run_drumlin("admin", "status", "--config", node.config, "--json")
         self.assertEqual(done.returncode, 0, done.stderr)
         return json.loads(done.stdout)
 

@@ -11,7 +11,7 @@ import typing
 import unittest
 import urllib.request
 
-from world import WorldTest, needs_large_bodies
+from support.world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 SECRET = bytes(range(32))

@@ -5,7 +5,7 @@ import typing
 import unittest
 
 import botocore.exceptions
-from world import WorldTest
+from support.world import WorldTest
 
 
 def later(**time: int) -> datetime.datetime:

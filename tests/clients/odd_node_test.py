@@ -4,13 +4,13 @@ alone."""
 import json
 import re
 import signal
-import subprocess
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-from world import BINARY, World, cluster
+from support.program import run_drumlin
+from support.world import World, cluster
 
 PATIENCE_S = 40.0
 
@@ -72,11 +72,9 @@ class OddNode(unittest.TestCase):
         for node in (two, three):
             node.kill()
         self.wait_until_it_says(one, "^32 of 32 shards are down: they need one of nodes 2, 3$")
-        status = subprocess.run([BINARY, "admin", "status", "--config", one.config], check=True, capture_output=True,
-                                text=True, timeout=60)
+        status = run_drumlin("admin", "status", node=one, check=True)
         self.assertIn("NOT READY: 32 of 32 shards are down: they need one of nodes 2, 3\n", status.stdout)
-        made = subprocess.run([BINARY, "admin", "users", "create", "alice", "--config", one.config], check=False,
-                              capture_output=True, text=True, timeout=60)
+        made = run_drumlin("admin", "users", "create", "alice", node=one)
         self.assertEqual(made.returncode, 1)
         self.assertIn("no majority of shard 0: nodes 2, 3 cannot be reached", made.stderr)
 

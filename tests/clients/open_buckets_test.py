@@ -1,16 +1,15 @@
 """What strangers may change in a bucket whose policy allows `s3:*` to everybody."""
 
 import json
-import subprocess
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 
 import botocore
-from with_api import Json
-from with_tenants import WithTenants, allow, policy_of, unique
-from world import BINARY
+from support.api import Json
+from support.program import run_drumlin
+from support.tenants import WithTenants, allow, policy_of, unique
 
 BLOCK = {"BlockPublicAcls": True, "IgnorePublicAcls": False, "BlockPublicPolicy": False, "RestrictPublicBuckets": False}
 
@@ -77,9 +76,8 @@ class OpenBucket(WithTenants):
             file.write(self.policy)
             file.flush()
             for user, verdict in (((), "denied: .* signed requests"), (("--user", "bob"), "allowed")):
-                done = subprocess.run([BINARY, "admin", "policy", "simulate", file.name, "--resource", self.name,
-                                       "--action", "s3:PutBucketPolicy", *user],
-                                      capture_output=True, text=True, timeout=60, check=False)
+                done = run_drumlin("admin", "policy", "simulate", file.name, "--resource", self.name, "--action",
+                                   "s3:PutBucketPolicy", *user)
                 self.assertRegex(done.stdout, verdict)
 
 

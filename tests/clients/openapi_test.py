@@ -10,10 +10,9 @@ import urllib.request
 
 import jsonschema
 import openapi_spec_validator
-
-from with_api import basic, eventually
-from with_sessions import send
-from world import WorldTest
+from support.api import basic, eventually
+from support.sessions import send
+from support.world import WorldTest
 
 # The success of these needs a lost disk, a fourth node, a provider, a second site, another server or the program
 # `drumlin backup`. A stream has no end: test_stream() reads its beginning.

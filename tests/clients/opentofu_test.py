@@ -15,8 +15,8 @@ import subprocess
 import tempfile
 import unittest
 
-from with_api import call_api, eventually
-from world import REGION, ROOT, WorldTest, new_client
+from support.api import call_api, eventually
+from support.world import REGION, ROOT, WorldTest, new_client
 
 PREFIX = os.environ.pop("DRUMLIN_OPENTOFU", os.path.join(ROOT, "build", "venv", "opentofu"))
 TOFU = os.path.join(PREFIX, "bin", "tofu")

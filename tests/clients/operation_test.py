@@ -5,9 +5,9 @@ import re
 import signal
 import unittest
 
-from with_api import Json, eventually
-from with_tenants import WithTenants
-from world import World
+from support.api import Json, eventually
+from support.tenants import WithTenants
+from support.world import World
 
 from growing import admin, join  # isort: skip
 

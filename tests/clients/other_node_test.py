@@ -8,8 +8,8 @@ import urllib.request
 import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
-from with_api import WithApi, call_api
-from world import REGION, new_client
+from support.api import WithApi, call_api
+from support.world import REGION, new_client
 
 
 class OtherNode(WithApi):

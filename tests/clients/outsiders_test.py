@@ -11,7 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from with_users import WithUsers
+from support.users import WithUsers
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 REQUEST = re.compile(r"`([A-Z]+) (/b[^` ]*)`")

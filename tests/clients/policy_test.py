@@ -3,15 +3,15 @@
 import base64
 import json
 import os
-import subprocess
 import typing
 import unittest
 import urllib.error
 import urllib.request
 
 import botocore.exceptions
-from with_users import Client, WithUsers
-from world import BINARY, needs_large_bodies
+from support.program import run_drumlin
+from support.users import Client, WithUsers
+from support.world import needs_large_bodies
 
 Statement = dict[str, typing.Any]
 
@@ -309,9 +309,8 @@ class PolicyOnOneNode(WithUsers):
                 ("alice", "s3:GetObject", "/public/x", "192.0.3.1", 1, "denied: no statement applies, so only the "
                                                                        "bucket's owner and root may\n"),
                 ("alice", "s3:GetObject", "", "192.0.2.1", 2, "")):
-            done = subprocess.run([BINARY, "admin", "policy", "simulate", path, "--action", action, "--resource",
-                                   self.arn() + key, "--user", user, "--with", f"aws:SourceIp={given}"],
-                                  capture_output=True, text=True, timeout=60, check=False)
+            done = run_drumlin("admin", "policy", "simulate", path, "--action", action, "--resource", self.arn() + key,
+                               "--user", user, "--with", f"aws:SourceIp={given}")
             self.assertEqual((done.returncode, done.stdout), (code, out), done.stderr)
             self.assertEqual(code == 2, "BUCKET/KEY" in done.stderr)
 

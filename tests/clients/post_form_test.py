@@ -13,8 +13,7 @@ import boto3
 import botocore.config
 import urllib3
 from botocore.exceptions import ClientError
-
-from world import REGION, WorldTest, needs_large_bodies, run_javascript
+from support.world import REGION, WorldTest, needs_large_bodies, run_javascript
 
 MIB = 1 << 20
 

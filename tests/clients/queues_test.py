@@ -13,7 +13,7 @@ import typing
 import unittest
 import urllib.request
 
-from with_api import Json, WithApi, basic, call_api, eventually
+from support.api import Json, WithApi, basic, call_api, eventually
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "work_queue.py"
 

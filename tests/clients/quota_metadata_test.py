@@ -1,16 +1,16 @@
 """Quotas count keys and metadata, and outlast their bucket."""
 
 import json
-import subprocess
 import tempfile
 import typing
 import unittest
 
 import botocore.exceptions
-from quotas_test import MIB, WithQuotas
-from with_api import Json, call_api, eventually
-from with_tenants import User, allow, quoted, unique
-from world import BINARY, World
+from support.api import Json, call_api, eventually
+from support.program import run_drumlin
+from support.quotas import MIB, WithQuotas
+from support.tenants import User, allow, quoted, unique
+from support.world import World
 
 FREE = 128 << 10  # bytes of metadata under each quota
 RECORD = 128
@@ -218,8 +218,7 @@ class KeptQuotas(WithQuotas):
         self.limit("bucket", saved, bytes=1)
         with tempfile.TemporaryDirectory() as place, World() as new:
             self.drumlin(None, "backup", place)
-            subprocess.run([BINARY, "restore", place, "--config", new.nodes[0].config], check=True,
-                           capture_output=True, timeout=60)
+            run_drumlin("restore", place, node=new.nodes[0], check=True)
             self.assertEqual(call_api(new, "PUT", f"/v1/s3/{self.name}", b"", self.user.key)[0], 200)
             self.assertIn(b"QuotaExceeded", call_api(new, "PUT", f"/v1/s3/{self.name}/k", bytes(6), self.user.key)[1])
             self.mine.delete_object(Bucket=saved, Key="k")

@@ -11,8 +11,8 @@ import urllib.parse
 import urllib.request
 from collections.abc import Callable, Sequence
 
-from with_api import eventually
-from world import WorldTest
+from support.api import eventually
+from support.world import WorldTest
 
 Json = dict[str, typing.Any]
 

@@ -6,10 +6,10 @@ api_test compares the reach with the decisions for random requests.
 import json
 import unittest
 
-from with_api import Json
-from with_oidc import Provider
-from with_rights import WithRights
-from with_tenants import User, allow, policy_of, quoted, unique
+from support.api import Json
+from support.oidc import Provider
+from support.rights import WithRights
+from support.tenants import User, allow, policy_of, quoted, unique
 
 
 def grants_of(principal: Json) -> list[tuple[str, str | None, str | None]]:

@@ -10,13 +10,13 @@ import random
 import signal
 import socket
 import ssl
-import subprocess
 import time
 import typing
 import unittest
 
-from with_api import call_api
-from world import BINARY, World, WorldTest, cluster
+from support.api import call_api
+from support.program import run_drumlin
+from support.world import World, WorldTest, cluster
 
 REACTORS = 4
 SPREAD = 6  # so many open connections reach every reactor
@@ -306,8 +306,7 @@ class StartAndStop(unittest.TestCase):
 
     def test_too_many_reactors_are_refused(self) -> None:
         with World() as world:
-            done = subprocess.run([BINARY, "server", "--config", world.nodes[0].config, "--set", "node.reactors=65"],
-                                  capture_output=True, text=True, timeout=30, check=False)
+            done = run_drumlin("server", "--config", world.nodes[0].config, "--set", "node.reactors=65")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("node.reactors must be 1 to 64", done.stderr)
 

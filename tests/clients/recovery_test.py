@@ -15,10 +15,10 @@ import unittest
 
 import botocore.config
 import botocore.exceptions
-from with_files import KIB, SMALL_CHUNKS
-from with_grown import InstalledNode as Node
-from with_grown import WithGrown, section
-from world import REGION, World, cluster, new_client
+from support.files import KIB, SMALL_CHUNKS
+from support.grown import InstalledNode as Node
+from support.grown import WithGrown, section
+from support.world import REGION, World, cluster, new_client
 
 from growing import PATIENCE_S, Json, admin, await_rest, join, token, view, wait_until  # isort: skip
 

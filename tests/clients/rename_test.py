@@ -8,7 +8,7 @@ import typing
 import unittest
 
 import botocore.exceptions
-from world import WorldTest
+from support.world import WorldTest
 
 MIB = 1 << 20
 

@@ -9,8 +9,8 @@ import time
 import unittest
 
 from botocore.exceptions import BotoCoreError, ClientError
-
-from world import BINARY, WorldTest, cluster
+from support.program import run_drumlin
+from support.world import BINARY, WorldTest, cluster
 
 PATIENCE_S = 90.0
 
@@ -48,8 +48,7 @@ class Disks(WorldTest):
     NODES = 3
 
     def admin(self, node: cluster.Node, *words: str, timeout: float = 30.0) -> subprocess.CompletedProcess:
-        return subprocess.run([BINARY, "admin", *words, "--config", node.config], check=False, capture_output=True,
-                              text=True, timeout=timeout)
+        return run_drumlin("admin", *words, node=node, timeout=timeout)
 
     def lose_disk(self, node: cluster.Node) -> None:
         node.kill()

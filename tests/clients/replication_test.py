@@ -19,11 +19,10 @@ import urllib.request
 
 import boto3.s3.transfer
 import botocore.exceptions
-
-from with_api import Json, call_api
-from with_minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Mc, Minio, clean_environment, skip_without
-from with_remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
-from world import World
+from support.api import Json, call_api
+from support.minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Mc, Minio, clean_environment, skip_without
+from support.remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
+from support.world import World
 
 
 def rule(remote: str, prefix: str = "", **more: object) -> Json:

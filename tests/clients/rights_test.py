@@ -4,8 +4,8 @@ import json
 import unittest
 import urllib.parse
 
-from with_api import Json
-from with_tenants import User, WithTenants, allow, policy_of
+from support.api import Json
+from support.tenants import User, WithTenants, allow, policy_of
 
 
 class Rights(WithTenants):

@@ -9,9 +9,9 @@ import typing
 import unittest
 from collections.abc import Iterator
 
-from with_files import KIB, MIB, QUICK, SMALL_CHUNKS, ask, await_coding
-from with_health import WithHealth, probe
-from world import World, cluster
+from support.files import KIB, MIB, QUICK, SMALL_CHUNKS, ask, await_coding
+from support.health import WithHealth, probe
+from support.world import World, cluster
 
 from growing import admin, wait_until  # isort: skip
 

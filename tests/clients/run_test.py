@@ -15,7 +15,7 @@ import unittest
 from collections.abc import Sequence
 
 import boto3
-from world import BINARY, ROOT, cluster
+from support.world import BINARY, ROOT, cluster
 
 WAIT_S = 60
 

@@ -10,7 +10,7 @@ import resource
 import unittest
 from collections.abc import Iterator
 
-from world import World
+from support.world import World
 
 KIB = 1 << 10
 MIB = 1 << 20

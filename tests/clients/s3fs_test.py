@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from world import REGION, WorldTest
+from support.world import REGION, WorldTest
 
 SKIPPED = 77  # CMakeLists.txt tells ctest
 

@@ -14,7 +14,8 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 
-from world import BINARY, World
+from support.program import run_drumlin
+from support.world import World
 
 from growing import JoinedNode, Json, admin, await_rest, join, token, view, wait_until  # isort: skip
 
@@ -108,8 +109,7 @@ class Traffic:
         self.cursor = last["next"]
 
     def back_up(self, node: typing.Any) -> None:
-        done = subprocess.run([BINARY, "backup", self.backup, "--config", node.config], capture_output=True,
-                              text=True, timeout=120, check=False)
+        done = run_drumlin("backup", self.backup, node=node, timeout=120)
         assert done.returncode == 0, done.stderr
         self.ended.wait(1)
 
@@ -173,8 +173,7 @@ class UnderLoad(unittest.TestCase):
 
         wait_until("the watcher has all changes", has_followed)
         self.assertEqual(sorted(traffic.changes), sorted(traffic.writes))
-        subprocess.run([BINARY, "restore", traffic.backup, "--bucket", "load=restored", "--config", last.config],
-                       capture_output=True, check=True, timeout=120)
+        run_drumlin("restore", traffic.backup, "--bucket", "load=restored", node=last, check=True, timeout=120)
         for bucket in ("load", "restored"):
             for key, body in traffic.objects.items():
                 self.assertEqual(traffic.s3(last).get_object(Bucket=bucket, Key=key)["Body"].read(), body)
@@ -315,8 +314,7 @@ class Commands(unittest.TestCase):
         survivor = join(self.world.cluster, first)
         await_rest(first, 3)
         self.world.cluster.stop()
-        subprocess.run([BINARY, "force-new-cluster", "--accept-loss", "--config", survivor.config], check=True,
-                       capture_output=True, timeout=60)
+        run_drumlin("force-new-cluster", "--accept-loss", node=survivor, check=True)
         survivor.start()
         self.world.cluster.wait_ready(nodes=[survivor])
         self.check_objects(survivor)

@@ -5,7 +5,7 @@ import random
 import typing
 import unittest
 
-from with_api import WithApi, call_api, eventually
+from support.api import WithApi, call_api, eventually
 
 
 class Search(WithApi):

@@ -18,13 +18,13 @@ from collections.abc import Callable, Iterator
 
 import botocore.config
 import botocore.exceptions
-from sso_test import WithProvider
-from with_api import Json, basic
-from with_health import conditions, probe
-from with_minio import MC, Mc
-from with_oidc import Provider
-from with_sessions import Headers, WithSessions, send
-from world import REGION, cluster, new_client
+from support.api import Json, basic
+from support.health import conditions, probe
+from support.minio import MC, Mc
+from support.oidc import Provider
+from support.sessions import Headers, WithSessions, send
+from support.sso import WithProvider
+from support.world import REGION, cluster, new_client
 
 from growing import PATIENCE_S, JoinedNode, admin, await_rest, join, token, wait_until  # isort: skip
 

@@ -5,9 +5,9 @@ import json
 import unittest
 import urllib.parse
 
-from with_api import basic, eventually
-from with_sessions import JSON_TYPE, SESSION_COOKIE, WithSessions, allow, send
-from world import REGION, new_client
+from support.api import basic, eventually
+from support.sessions import JSON_TYPE, SESSION_COOKIE, WithSessions, allow, send
+from support.world import REGION, new_client
 
 APP = "https://app.example.com"
 PAGE = b"<script>fetch('/v1/users')</script>"

@@ -5,10 +5,10 @@ import pathlib
 import tempfile
 import unittest
 
-from own_keys_test import WithKeys
-from with_api import Json, call_api
-from with_tenants import User, allow, policy_of, unique
-from world import World
+from support.api import Json, call_api
+from support.own_keys import WithKeys
+from support.tenants import User, allow, policy_of, unique
+from support.world import World
 
 SECRET = "a-long-secret-for-all"
 READS = json.dumps(policy_of(allow("s3:GetObject")))

@@ -9,9 +9,9 @@ import typing
 import unittest
 
 import botocore.config
-
-from with_api import call_api, eventually
-from world import BINARY, REGION, World, WorldTest, new_client
+from support.api import call_api, eventually
+from support.program import run_drumlin
+from support.world import BINARY, REGION, World, WorldTest, new_client
 
 DECLARATION = """
 [tenants.acme]
@@ -77,8 +77,8 @@ class Apply(WorldTest):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def apply(self, text: str, *flags: str, secret: str = "12345678", code: int = 0) -> list[str]:
-        done = subprocess.run([BINARY, "admin", "apply", write_files(self.directory, text, secret), *flags, "--config",
-                               self.world.nodes[0].config], capture_output=True, text=True, timeout=60, check=False)
+        done = run_drumlin("admin", "apply", write_files(self.directory, text, secret), *flags,
+                           node=self.world.nodes[0])
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.assertNotIn(secret, done.stdout + done.stderr)
         return (done.stdout + done.stderr).splitlines()

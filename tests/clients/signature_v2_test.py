@@ -14,9 +14,9 @@ import botocore.auth
 import botocore.awsrequest
 import botocore.credentials
 import urllib3
-from iam_test import client_of, key_of
-from with_minio import clean_environment
-from world import WorldTest
+from support.iam import client_of, key_of
+from support.minio import clean_environment
+from support.world import WorldTest
 
 ODD_KEYS = ["plain", "a b+c", "summer/café @1$&=:.txt", "100%", "why?"]
 

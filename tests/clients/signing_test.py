@@ -15,7 +15,7 @@ import botocore.awsrequest
 import botocore.config
 import botocore.credentials
 import urllib3
-from world import REGION, ROOT, World, WorldTest, cluster, new_client, run_javascript
+from support.world import REGION, ROOT, World, WorldTest, cluster, new_client, run_javascript
 
 NGINX = os.path.join(ROOT, "build", "venv", "nginx", "usr", "sbin", "nginx")
 # A target written anew escapes these in another way, or not at all.

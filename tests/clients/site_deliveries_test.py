@@ -8,11 +8,11 @@ import typing
 import unittest
 import urllib.parse
 
-from site_forks_test import REPLICATION, WithForks, erase_all
-from webhooks_test import Receiver
-from with_api import Json
-from with_remotes import keys_in, read, versioned_bucket, wait_for
-from world import World
+from support.api import Json
+from support.remotes import keys_in, read, versioned_bucket, wait_for
+from support.site_forks import REPLICATION, WithForks, erase_all
+from support.webhooks import Receiver
+from support.world import World
 
 
 class WithServer(WithForks):

@@ -12,11 +12,10 @@ import sys
 import unittest
 
 import botocore.exceptions
-
-from site_forks_test import TIERS, WithForks, content
-from with_remotes import Client, keys_in, read, versioned_bucket, wait_for
-from with_sites import two_sites
-from world import World
+from support.remotes import Client, keys_in, read, versioned_bucket, wait_for
+from support.site_forks import TIERS, WithForks, content
+from support.sites import two_sites
+from support.world import World
 
 SEED = int(os.environ.pop("DRUMLIN_SITE_SEED", "1"))
 STEPS = int(os.environ.pop("DRUMLIN_SITE_STEPS", "5"))

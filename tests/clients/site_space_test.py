@@ -1,10 +1,10 @@
 """A new standby whose disk is smaller than what its primary has in a tier."""
 
-from site_forks_test import TIERS, WithTier, content
-from with_remotes import MIB, read
-from with_sites import two_sites
-from with_small_disks import main, mount
-from world import World
+from support.remotes import MIB, read
+from support.site_forks import TIERS, WithTier, content
+from support.sites import two_sites
+from support.small_disks import main, mount
+from support.world import World
 
 
 class SmallStandby(WithTier):

@@ -8,7 +8,6 @@ import itertools
 import json
 import os
 import pathlib
-import random
 import shutil
 import tempfile
 import threading
@@ -17,16 +16,11 @@ import typing
 import unittest
 
 import botocore.config
-from with_api import Json, call_api, eventually
-from with_sites import WithSites, now, two_sites
-from world import REGION, World, new_client
+from support.api import Json, call_api, eventually
+from support.sites import WithSites, content, now, two_sites
+from support.world import REGION, World, new_client
 
 MIB = 1 << 20
-NO_ANSWER = (OSError, http.client.HTTPException)
-
-
-def content(seed: object, size: int) -> bytes:
-    return random.Random(str(seed)).randbytes(size)
 
 
 def contents_of(world: World) -> Json:

@@ -10,10 +10,9 @@ import typing
 import unittest
 import urllib.request
 
-from sites_test import NO_ANSWER, content
-from with_api import basic, eventually
-from with_sites import WithSites
-from world import World
+from support.api import basic, eventually
+from support.sites import NO_ANSWER, WithSites, content
+from support.world import World
 
 
 class UnderFaults(WithSites):

@@ -18,14 +18,14 @@ import typing
 import unittest
 import urllib.parse
 
-import minio
 import minio.commonconfig
 import minio.retention
 import minio.sse
+from support.api import Json, eventually
+from support.tenants import User, WithTenants, allow, unique
+from support.world import REGION, needs_large_bodies
 
-from with_api import Json, eventually
-from with_tenants import User, WithTenants, allow, unique
-from world import REGION, needs_large_bodies
+import minio
 
 UNPACK = {"snowball-auto-extract": "true"}
 SKIP_REFUSED = {"minio-snowball-ignore-errors": "true"}

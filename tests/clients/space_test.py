@@ -10,13 +10,13 @@ import subprocess
 import time
 
 import botocore.exceptions
-
-from drives_test import NodeWithDrives
-from with_api import call_api
-from with_files import KIB, MIB, ask, body_files
-from with_grown import InstalledNode, WithGrown, section
-from with_small_disks import SETTINGS, WithSmallDisks, free_mib, leave_free, main, mount
-from world import BINARY, World, cluster
+from support.api import call_api
+from support.drives import NodeWithDrives
+from support.files import KIB, MIB, ask, body_files
+from support.grown import InstalledNode, WithGrown, section
+from support.program import run_drumlin
+from support.small_disks import SETTINGS, WithSmallDisks, free_mib, leave_free, main, mount
+from support.world import World, cluster
 
 from growing import admin, await_rest, join, view, wait_until  # isort: skip
 
@@ -214,8 +214,8 @@ class ThreeNodes(WithSmallDisks):
         self.await_writes(100)  # it drops this entry, and so all that follow
 
     def back_up(self) -> None:
-        subprocess.run([BINARY, "backup", os.path.join(self.world.directory, "backup"), "--config",
-                        self.world.nodes[0].config], check=True, capture_output=True, timeout=120)
+        run_drumlin("backup", os.path.join(self.world.directory, "backup"), node=self.world.nodes[0], check=True,
+                    timeout=120)
 
     def test_a_backup_holds_nothing_while_most_replicas_lack_room(self) -> None:
         nodes = self.start_with_one_shard()

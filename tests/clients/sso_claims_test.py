@@ -2,19 +2,19 @@
 
 import json
 import pathlib
-import subprocess
 import tempfile
 import typing
 import unittest
 import urllib.parse
 import uuid
 
-from sso_test import WithProvider, bearer, query_of
-from with_api import Json, basic, eventually
-from with_minio import MC, Mc
-from with_oidc import Provider
-from with_sessions import WithSessions, allow, send
-from world import BINARY, REGION, new_client
+from support.api import Json, basic, eventually
+from support.minio import MC, Mc
+from support.oidc import Provider
+from support.program import run_drumlin
+from support.sessions import WithSessions, allow, send
+from support.sso import WithProvider, bearer, query_of
+from support.world import REGION, new_client
 
 NO_WRITES = {"Version": "2012-10-17", "Statement": {"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*"}}
 NAMES = ("eng/storage", "org:team", "Domain Users", "Zürich 東京", "100% <a&b>?#", "CN=ops,DC=example")
@@ -158,8 +158,7 @@ class GroupNames(WithProvider):
         super().setUpClass()
 
     def admin(self, *arguments: str) -> str:
-        done = subprocess.run([BINARY, "admin", *arguments, "--config", self.world.nodes[0].config],
-                              capture_output=True, text=True, timeout=60, check=False)
+        done = run_drumlin("admin", *arguments, node=self.world.nodes[0])
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 

@@ -15,11 +15,11 @@ import unittest
 import unittest.mock
 import urllib.parse
 
-from sso_test import WithProvider, bearer, query_of
-from with_api import Json, basic
-from with_oidc import Provider
-from with_sessions import Answer, send
-from world import World, cluster
+from support.api import Json, basic
+from support.oidc import Provider
+from support.sessions import Answer, send
+from support.sso import WithProvider, bearer, query_of
+from support.world import World, cluster
 
 DISCOVERY = "/.well-known/openid-configuration"
 GOOGLE = "accounts.google.com"  # only compared: the keys come from keys_url

@@ -22,58 +22,13 @@ import unittest
 from collections.abc import Sequence
 from typing import Any
 
-from world import BINARY, ROOT, World
+from support.world import BINARY, ROOT
 
 import cluster
+from support.program import run_drumlin
+from support.startup import Refusals
 
 NOBODY = 65534
-
-
-class Refusals(unittest.TestCase):
-    NODES = 1
-
-    def setUp(self):
-        self.world = World(self.NODES)
-        self.addCleanup(self.world.close)
-        self.node = self.world.nodes[-1]
-        for node in self.world.nodes:
-            node.write_config()
-
-    def refuses(self, node, code, *parts, timeout=30, **options):
-        """The node, started by hand, ends with an error that names each of `parts` (or one of a tuple): returns it."""
-        try:
-            done = subprocess.run(node.command(), capture_output=True, text=True, timeout=timeout, check=False,
-                                  **options)
-        except subprocess.TimeoutExpired as error:
-            self.fail(f"it went on running; so far it said: {error.stderr}")
-        self.assertEqual(done.returncode, code, done.stderr)
-        reason = done.stderr.splitlines()[-1]
-        self.assertRegex(reason, "^drumlin: ")
-        for part in parts:
-            choices = part if isinstance(part, tuple) else (part,)
-            self.assertTrue(any(choice in reason for choice in choices), f"{choices} not in: {reason}")
-        return reason
-
-    def edit(self, node, old, new):
-        with open(node.config, encoding="utf-8") as f:
-            text = f.read()
-        self.assertIn(old, text)
-        with open(node.config, "w", encoding="utf-8") as f:
-            f.write(text.replace(old, new))
-
-    def refuses_edited(self, old, new, code, *parts):
-        """With the one change; the configuration is as before afterwards."""
-        with self.subTest(new):
-            self.edit(self.node, old, new)
-            self.refuses(self.node, code, *parts)
-            self.node.write_config()
-
-    def put(self, key, node=0):
-        self.world.s3(node).put_object(Bucket="kept", Key=key, Body=key.encode())
-
-    def kept(self, *keys, node=0):
-        for key in keys:
-            self.assertEqual(self.world.s3(node).get_object(Bucket="kept", Key=key)["Body"].read(), key.encode())
 
 
 class Startup(Refusals):
@@ -156,7 +111,7 @@ class Startup(Refusals):
         self.edit(self.node, '"elsewhere.invalid:', f'"{name.upper()}.some.domain.:')
         self.node.start()
         self.world.cluster.wait_ready()
-        status = drumlin("admin", "status", "--json", "--config", self.node.config)
+        status = run_drumlin("admin", "status", "--json", "--config", self.node.config)
         self.assertEqual(json.loads(status.stdout)["node"], 5, status.stderr)
 
     def test_the_environment(self):
@@ -209,11 +164,6 @@ class Startup(Refusals):
         done = subprocess.run([BINARY, "no-such-command"], capture_output=True, text=True, timeout=10, check=False)
         self.assertGreater(done.returncode, 0)
         self.assertNotEqual(done.stderr + done.stdout, "")
-
-
-def drumlin(*arguments: str, **options: Any) -> "subprocess.CompletedProcess[str]":
-    """Runs it to its end."""
-    return subprocess.run([BINARY, *arguments], capture_output=True, text=True, timeout=60, check=False, **options)
 
 
 class LocalNode:
@@ -273,7 +223,7 @@ class WithoutConfiguration(unittest.TestCase):
         return done.stdout
 
     def refuses(self, code: int, *parts: str, arguments: Sequence[str] = (), **environment: str) -> None:
-        done = drumlin("server", *arguments, cwd=self.directory, env={**os.environ, **environment})
+        done = run_drumlin("server", *arguments, cwd=self.directory, env={**os.environ, **environment})
         self.assertEqual((done.returncode, done.stdout), (code, ""), done.stderr)
         for part in parts:
             self.assertIn(part, done.stderr)
@@ -293,9 +243,9 @@ class WithoutConfiguration(unittest.TestCase):
                   "AWS_PROFILE": "drumlin", "AWS_DEFAULT_REGION": "eu-north-1"}
         self.paste(node.commands[1], **others)
         self.assertIn(" os-release\n", self.paste(node.commands[2], **others))
-        status = drumlin("admin", "status", "--json", cwd=self.directory)
+        status = run_drumlin("admin", "status", "--json", cwd=self.directory)
         self.assertEqual(status.returncode, 0, status.stderr)
-        self.assertIn(json.loads(status.stdout)["version"], drumlin("--version").stdout)
+        self.assertIn(json.loads(status.stdout)["version"], run_drumlin("--version").stdout)
         code, errors = node.end()
         self.assertEqual(code, 0, errors)
         for line in errors.splitlines():  # a parser of the log meets nothing else
@@ -381,7 +331,7 @@ class WithoutConfiguration(unittest.TestCase):
         self.assertIn(f"https://127.0.0.1:{self.port}\n", node.said)
         for command in node.commands:
             self.paste(command)
-        status = drumlin("admin", "status", "--data", self.data, cwd="/")
+        status = run_drumlin("admin", "status", "--data", self.data, cwd="/")
         self.assertEqual(status.returncode, 0, status.stderr)
         self.assertEqual(node.end()[0], 0)
 
@@ -444,7 +394,7 @@ class WithoutConfiguration(unittest.TestCase):
         with socket.socket() as taken:
             taken.bind(("127.0.0.1", self.port + 1))
             taken.listen()
-            done = drumlin("server", "--port", str(self.port), cwd=self.directory)
+            done = run_drumlin("server", "--port", str(self.port), cwd=self.directory)
             self.assertEqual(done.returncode, 1)
             self.assertIn("ports.api", done.stderr)
             self.assertIn("--port N", done.stderr)
@@ -468,7 +418,7 @@ class WithoutConfiguration(unittest.TestCase):
         self.assertIn('"msg":"stopped"', self.read("drumlin-data", "node-1.log"))
 
     def test_admin_without_a_node(self) -> None:
-        done = drumlin("admin", "status", cwd=self.directory)
+        done = run_drumlin("admin", "status", cwd=self.directory)
         self.assertEqual((done.returncode, os.listdir(self.directory)), (2, []))
         self.assertIn("--config", done.stderr)
 

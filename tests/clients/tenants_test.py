@@ -1,13 +1,13 @@
 """Tenants: an administrator manages its own, and neither sees nor changes anything of another."""
 
 import json
-import subprocess
 import tempfile
 import unittest
 
-from with_api import Json, call_api
-from with_tenants import User, WithTenants, allow, policy_of, quoted, unique
-from world import BINARY, World
+from support.api import Json, call_api
+from support.program import run_drumlin
+from support.tenants import User, WithTenants, allow, policy_of, quoted, unique
+from support.world import World
 
 # Part of every name and value of the other tenant, so that any answer can be searched for it.
 SECRET = "hidden"
@@ -225,8 +225,7 @@ class Backups(WithTenants):
         self.new_bucket(self.s3)
         with tempfile.TemporaryDirectory() as place, World() as new:
             self.drumlin(None, "backup", place)
-            subprocess.run([BINARY, "restore", place, "--config", new.nodes[0].config], check=True,
-                           capture_output=True, timeout=60)
+            run_drumlin("restore", place, node=new.nodes[0], check=True)
             for path in ("/v1/usage", "/v1/groups"):
                 self.assertEqual(call_api(new, "GET", path, key=admin.key), self.send(admin, "GET", path))
             self.assertIn(b"QuotaExceeded", call_api(new, "PUT", f"/v1/s3/{bucket}/more", b"x", admin.key)[1])

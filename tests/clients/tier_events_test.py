@@ -16,11 +16,10 @@ import unittest
 
 import boto3.s3.transfer
 from aws_lambda_powertools.utilities.parser.models import S3Model
-
-from with_api import Json, call_api
-from with_minio import MC, MINIO, Minio, skip_without
-from with_remotes import MIB, WithRemotes, keys_in, read, versioned_bucket, wait_for
-from world import ROOT
+from support.api import Json, call_api
+from support.minio import MC, MINIO, Minio, skip_without
+from support.remotes import MIB, WithRemotes, keys_in, read, versioned_bucket, wait_for
+from support.world import ROOT
 
 RCLONE = os.path.join(ROOT, "build", "venv", "rclone", "bin", "rclone")
 CONTENT = bytes(range(256)) * (3 * MIB // 256)

@@ -17,11 +17,10 @@ import time
 import unittest
 
 import boto3.s3.transfer
-
-from with_api import Json, call_api
-from with_minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Minio, skip_without
-from with_remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
-from world import World
+from support.api import Json, call_api
+from support.minio import MC, MINIO, ROOT_PASSWORD, ROOT_USER, Minio, skip_without
+from support.remotes import FULL_SIZE, MIB, Client, WithRemotes, keys_in, read, versioned_bucket, wait_for
+from support.world import World
 
 SETTINGS = {"lifecycle.day_ms": "2000", "tiers.delete_delay_ms": "2000", "timers.reader_patience_ms": "500",
             "timers.leftovers_ms": "500"}

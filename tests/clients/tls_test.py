@@ -13,8 +13,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from startup_test import Refusals
-from world import BINARY, World, WorldTest, cluster
+from support.startup import Refusals
+from support.world import BINARY, World, WorldTest, cluster
 
 PATIENCE_S = 30.0
 

@@ -10,8 +10,8 @@ import unittest
 
 from google.protobuf import json_format
 from opentelemetry.proto.collector.trace.v1 import trace_service_pb2
-from with_api import Json, call_api, eventually
-from world import WorldTest
+from support.api import Json, call_api, eventually
+from support.world import WorldTest
 
 
 def check_against_schema(document: Json) -> None:

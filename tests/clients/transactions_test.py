@@ -11,7 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from world import WorldTest
+from support.world import WorldTest
 
 PATIENCE_S = 30.0
 ACCOUNTS = [f"account {i}" for i in range(8)]

@@ -20,7 +20,7 @@ import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
-from world import BINARY, World, WorldTest
+from support.world import BINARY, World, WorldTest
 
 MIB = 1 << 20
 ODD_KEYS = ["..", "../../up", "/lead", "trail/", "a", "a/b", "a//b", "k" * 1024, "ü漢 +%41?&#", "line\nbreak", " "]

@@ -11,7 +11,6 @@ import pathlib
 import re
 import shutil
 import ssl
-import subprocess
 import tempfile
 import threading
 import time
@@ -19,9 +18,10 @@ import typing
 import unittest
 
 import botocore.exceptions
-from with_api import WithApi, eventually
-from with_health import conditions
-from world import BINARY, World, cluster
+from support.api import WithApi, eventually
+from support.health import conditions
+from support.program import run_drumlin
+from support.world import World, cluster
 
 
 class Transit(http.server.ThreadingHTTPServer):
@@ -199,9 +199,8 @@ class KeyServerOverTls(WithApi):
             rule = {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "arn:aws:kms:us-east-1:123456789012:alias/other"}
             s3.put_bucket_encryption(Bucket=name, ServerSideEncryptionConfiguration={
                 "Rules": [{"ApplyServerSideEncryptionByDefault": rule}]})
-            done = subprocess.run([BINARY, "import", "--from-s3", source.nodes[0].s3, "--state", self.folder / "state",
-                                   "--config", self.world.nodes[0].config], env=source.environment(),
-                                  capture_output=True, text=True, timeout=60, check=False)
+            done = run_drumlin("import", "--from-s3", source.nodes[0].s3, "--state", self.folder / "state",
+                               node=self.world.nodes[0], env=source.environment())
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("1234-abcd is replaced by the default key", done.stderr)
         for key in arns:
@@ -246,9 +245,8 @@ class KeyServerOverTls(WithApi):
                             ("token_file", ""), ("token_file", self.folder / "missing"),
                             ("token_file", self.folder / "tls.pem"), ("ca_file", ""),
                             ("ca_file", self.folder / "token"), ("key", "a/b")):
-            done = subprocess.run([BINARY, "server", "--config", self.world.nodes[0].config, "--data",
-                                   self.folder / "data", "--set", f"encryption.transit_{name}={value}"],
-                                  capture_output=True, text=True, timeout=60, check=False)
+            done = run_drumlin("server", "--config", self.world.nodes[0].config, "--data", self.folder / "data",
+                               "--set", f"encryption.transit_{name}={value}")
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(f"encryption.transit_{name}", done.stderr)
 

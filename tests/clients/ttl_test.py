@@ -8,8 +8,9 @@ import typing
 import unittest
 
 import botocore.exceptions
-from with_api import call_api
-from world import BINARY, WorldTest
+from support.api import call_api
+from support.program import run_drumlin
+from support.world import WorldTest
 
 TTL = "x-drumlin-ttl"
 LATE = 2.0  # seconds that a busy machine may take
@@ -83,8 +84,7 @@ class TimeToLive(WorldTest):
                 self.with_ttl(wrong).put_object(Bucket=bucket, Key="k", Body=b"x")
 
     def kv(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([BINARY, "kv", arguments[0], "--config", self.world.nodes[0].config, *arguments[1:]],
-                              capture_output=True, text=True, timeout=60, check=False)
+        return run_drumlin("kv", arguments[0], "--config", self.world.nodes[0].config, *arguments[1:])
 
     def test_keys_live_for_milliseconds(self) -> None:
         self.assertEqual(self.kv("create", "sessions").returncode, 0)

@@ -20,7 +20,7 @@ import tempfile
 import time
 import unittest
 
-from world import BINARY, ROOT, cluster
+from support.world import BINARY, ROOT, cluster
 
 WAIT_S = 90
 PAGE_PORT = 9000

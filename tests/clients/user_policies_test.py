@@ -4,7 +4,6 @@ https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html"""
 
 import base64
 import json
-import subprocess
 import tempfile
 import time
 import typing
@@ -13,9 +12,10 @@ import urllib.error
 import urllib.request
 
 import botocore.config
-from with_api import call_api
-from with_users import Client, WithUsers
-from world import BINARY, REGION, new_client
+from support.api import call_api
+from support.program import run_drumlin
+from support.users import Client, WithUsers
+from support.world import REGION, new_client
 
 Document = dict[str, typing.Any]
 
@@ -110,8 +110,7 @@ class UserPoliciesTest(Policies):
         self.denied(self.bob.put_object, Key="b", Body=b"his")
         self.assertIn("bob", self.admin("groups", "list"))
         for refused in (("groups", "delete", "readers"), ("policy", "delete", "readonly")):
-            done = subprocess.run([BINARY, "admin", *refused, "--config", self.world.nodes[0].config],
-                                  capture_output=True, text=True, timeout=60, check=False)
+            done = run_drumlin("admin", *refused, node=self.world.nodes[0])
             self.assertEqual(done.returncode, 1, done)
             self.assertIn("first", done.stderr)
         self.admin("groups", "remove", "readers", "bob")
@@ -226,9 +225,7 @@ class UserPoliciesTest(Policies):
             with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
                 json.dump({"Statement": statement}, file)
                 file.flush()
-                done = subprocess.run([BINARY, "admin", "policy", "put", "wrong", file.name, "--config",
-                                       self.world.nodes[0].config], capture_output=True, text=True, timeout=60,
-                                      check=False)
+                done = run_drumlin("admin", "policy", "put", "wrong", file.name, node=self.world.nodes[0])
             self.assertEqual(done.returncode, 1)
             self.assertIn(why, done.stderr)
 

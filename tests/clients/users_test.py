@@ -13,7 +13,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-from world import BINARY, REGION, WorldTest
+from support.world import BINARY, REGION, WorldTest
 
 
 class UsersTest(WorldTest):

@@ -2,14 +2,14 @@
 
 import json
 import shutil
-import subprocess
 import typing
 import unittest
 import xml.etree.ElementTree
 
 import botocore
-from with_tenants import WithTenants, allow, unique
-from world import BINARY, WorldTest
+from support.program import run_drumlin
+from support.tenants import WithTenants, allow, unique
+from support.world import WorldTest
 
 SYSTEM = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/system.xml"
 CAPACITY = ".system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/capacity.xml"
@@ -33,9 +33,8 @@ class WithoutTheSetting(WorldTest):
         self.assertEqual(document(self.s3, bucket, CAPACITY), {"own": ""})
 
     def test_it_is_refused_for_objects_in_memory(self) -> None:
-        done = subprocess.run([BINARY, "server", "--config", self.world.nodes[0].config, "--set", "storage.kv=memory",
-                               "--set", "server.veeam_sosapi=true"], capture_output=True, text=True, timeout=60,
-                              check=False)
+        done = run_drumlin("server", "--config", self.world.nodes[0].config, "--set", "storage.kv=memory", "--set",
+                           "server.veeam_sosapi=true")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("server.veeam_sosapi", done.stderr)
 

@@ -4,7 +4,7 @@ import concurrent.futures
 import json
 import unittest
 
-from with_grown import InstalledNode, WithGrown
+from support.grown import InstalledNode, WithGrown
 
 from growing import admin, await_rest, wait_until  # isort: skip
 

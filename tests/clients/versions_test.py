@@ -6,7 +6,7 @@ import unittest
 import urllib.request
 
 import botocore.exceptions
-from world import WorldTest, needs_large_bodies
+from support.world import WorldTest, needs_large_bodies
 
 MIB = 1 << 20
 

@@ -7,8 +7,7 @@ import unittest
 import boto3
 import botocore.config
 import urllib3
-
-from world import REGION, WorldTest
+from support.world import REGION, WorldTest
 
 DOMAIN = "s3.drumlin.test"
 

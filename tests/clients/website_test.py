@@ -6,7 +6,7 @@ import typing
 import unittest
 
 import urllib3
-from world import WorldTest
+from support.world import WorldTest
 
 DOMAIN = "web.drumlin.test"
 PAGES = {"index.html": "home", "docs/index.html": "documents", "error.html": "sorry", "private/index.html": "secret"}

@@ -4,7 +4,7 @@ import json
 import os
 import unittest
 
-from with_remotes import WithRemotes, read, versioned_bucket, wait_for
+from support.remotes import WithRemotes, read, versioned_bucket, wait_for
 
 from growing import await_rest, join  # isort: skip
 

@@ -11,8 +11,8 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients"))
-from salvage_test import LARGE, SHORT_LOG, SMALL, Drill, admin, body_of
-from world import BINARY
+from support.damage import LARGE, SHORT_LOG, SMALL, Drill, admin, body_of
+from support.world import BINARY
 
 OTHER = os.path.abspath(sys.argv.pop(1))
 

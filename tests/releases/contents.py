@@ -25,7 +25,7 @@ import botocore.config
 import botocore.exceptions
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "clients"))
-from world import REGION, World, cluster
+from support.world import REGION, World, cluster
 
 Json = typing.Any
 ARCHIVES = pathlib.Path(__file__).resolve().parent / "data"

@@ -7,8 +7,8 @@ import unittest
 
 from contents import ARCHIVES, Store, differences, read
 from later_features import read_features
-from with_files import ask, await_coding, body_files, is_fragment
-from world import BINARY
+from support.files import ask, await_coding, body_files, is_fragment
+from support.world import BINARY
 
 from growing import admin, await_rest, join, wait_until  # isort: skip
 

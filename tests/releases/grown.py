@@ -7,9 +7,9 @@ import pathlib
 from collections.abc import Mapping
 
 from contents import Json, Store, wait_until
-from with_files import await_coding, body_files, is_fragment
-from with_grown import FRAGMENTS, InstalledNode
-from world import cluster
+from support.files import await_coding, body_files, is_fragment
+from support.grown import FRAGMENTS, InstalledNode
+from support.world import cluster
 
 from growing import admin, await_rest  # isort: skip
 

@@ -12,7 +12,7 @@ import unittest
 from contents import ARCHIVES, Json, Store, differences, read, read_surface, wait_until, wrong_usage
 from grown import GrownStore
 from later_features import read_features, use_features
-from world import BINARY
+from support.world import BINARY
 
 
 def complete(s3: Json, bucket: str, upload: Json) -> None:

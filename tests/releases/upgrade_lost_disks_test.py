@@ -16,10 +16,10 @@ from contents import log_of
 from later_features import level_of
 from make import preloaded
 from upgrade_test import KEYS, SETTINGS, Client, build_release
-from with_files import ask
-from with_grown import InstalledNode
-from with_lost_disks import Node, WithLostDisks, lose_disk, replace
-from world import BINARY
+from support.files import ask
+from support.grown import InstalledNode
+from support.lost_disks import Node, WithLostDisks, lose_disk, replace
+from support.world import BINARY
 
 from growing import PATIENCE_S, view, wait_until  # isort: skip
 

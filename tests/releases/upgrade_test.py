@@ -30,8 +30,8 @@ from fill import body_of
 from later_features import level_of, lines, read_features
 from make import SETTINGS as SMALL
 from make import fill_all, has_features
-from with_files import body_files
-from world import BINARY, REGION, ROOT, World, new_client
+from support.files import body_files
+from support.world import BINARY, REGION, ROOT, World, new_client
 
 import growing  # isort: skip
 

@@ -20,7 +20,7 @@ import namespaces
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "clients"))
 import botocore.config
-from world import BINARY, REGION, cluster, new_client
+from support.world import BINARY, REGION, cluster, new_client
 
 KIB, MIB = 1 << 10, 1 << 20
 ROOT_KEY = ("soak-root", "the-secret-of-the-soak")

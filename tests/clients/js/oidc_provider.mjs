@@ -1,4 +1,4 @@
-// An OpenID Connect provider on loopback, which with_oidc.py runs. It prints its issuer, and ends
+// An OpenID Connect provider on loopback, which support/oidc.py runs. It prints its issuer, and ends
 // with its standard input. Any password signs an account in.
 //
 // Environment: ACCOUNTS (JSON: the claims of each account), CLIENT_SECRET, and for https

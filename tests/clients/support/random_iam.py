@@ -7,7 +7,7 @@ import hashlib
 import random
 import urllib.parse
 
-from with_minio import ROOT_USER, Json
+from support.minio import ROOT_USER, Json
 
 SECRET = "a-secret-of-all"
 BUCKETS = ("data", "data2", "logs")

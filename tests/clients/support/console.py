@@ -2,12 +2,14 @@
 
 import json
 import os
+import shutil
 import subprocess
 import typing
 
-from browser_test import CHROMIUM
-from with_oidc import Provider
-from world import ROOT, WorldTest
+from support.oidc import Provider
+from support.world import ROOT, WorldTest
+
+CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
 
 
 class WithConsole(WorldTest):

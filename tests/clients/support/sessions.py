@@ -8,8 +8,8 @@ import ssl
 import typing
 import urllib.parse
 
-from with_api import Json, basic
-from world import WorldTest
+from support.api import Json, basic
+from support.world import WorldTest
 
 SESSION_COOKIE = "drumlin-session"
 JSON_TYPE = {"Content-Type": "application/json"}

@@ -5,8 +5,8 @@ import json
 import urllib.error
 import urllib.request
 
-from with_files import WithFiles
-from world import cluster
+from support.files import WithFiles
+from support.world import cluster
 
 from growing import Json, admin, wait_until  # isort: skip
 

@@ -2,19 +2,24 @@
 
 import contextlib
 import datetime
+import http.client
 import json
 import os
+import random
 import subprocess
 import sys
 import typing
 import unittest
 
 import botocore.exceptions
-from with_api import Json, call_api, eventually
-from world import BINARY, ROOT, World
+from support.api import Json, call_api, eventually
+from support.program import run_drumlin
+from support.world import ROOT, World
 
 sys.path.insert(0, os.path.join(ROOT, "tools", "lib"))
 import two_sites
+
+NO_ANSWER = (OSError, http.client.HTTPException)
 
 
 def now() -> datetime.datetime:
@@ -57,8 +62,7 @@ class WithSites(unittest.TestCase):
 
     @staticmethod
     def drumlin(world: World, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([BINARY, *arguments, "--config", world.nodes[0].config], capture_output=True, text=True,
-                              timeout=120, check=False)
+        return run_drumlin(*arguments, node=world.nodes[0], timeout=120)
 
     @staticmethod
     def status(world: World) -> Json:
@@ -94,3 +98,7 @@ class WithSites(unittest.TestCase):
 
     def assert_no_differences(self, standby: World) -> None:
         self.assertRegex(self.site(standby, "verify"), r"^[1-9]\d* records compared, 0 differed\n$")
+
+
+def content(seed: object, size: int) -> bytes:
+    return random.Random(str(seed)).randbytes(size)

@@ -2,13 +2,13 @@
 
 import os
 import re
-import subprocess
 import time
 import typing
 
 import botocore
 import botocore.config
-from world import BINARY, REGION, WorldTest, new_client
+from support.program import run_drumlin
+from support.world import REGION, WorldTest, new_client
 
 Client = typing.Any
 
@@ -36,8 +36,7 @@ class WithUsers(WorldTest):
         self.alice.create_bucket(Bucket=self.name)
 
     def admin(self, *arguments: str) -> str:
-        return subprocess.run([BINARY, "admin", *arguments, "--config", self.world.nodes[0].config], check=True,
-                              capture_output=True, text=True, timeout=60).stdout
+        return run_drumlin("admin", *arguments, node=self.world.nodes[0], check=True).stdout
 
     def client(self, user: str | None, node: int = 0, tries: int = 3) -> Client:
         key = self.keys[user] if user else (None, None)

@@ -3,14 +3,14 @@
 import dataclasses
 import json
 import os
-import subprocess
 import typing
 import urllib.parse
 
 import botocore.config
-from with_api import Json, call_api
-from with_users import Client
-from world import BINARY, REGION, WorldTest, new_client
+from support.api import Json, call_api
+from support.program import run_drumlin
+from support.users import Client
+from support.world import REGION, WorldTest, new_client
 
 
 @dataclasses.dataclass
@@ -101,7 +101,6 @@ class WithTenants(WorldTest):
         if user and self.world.cluster.ca:
             flags += ["--ca", self.world.cluster.ca]
         key = {"DRUMLIN_AUTH_ACCESS_KEY": user.key[0], "DRUMLIN_AUTH_SECRET_KEY": user.key[1]} if user else {}
-        done = subprocess.run([BINARY, *arguments, *flags], env={**os.environ, **key}, capture_output=True, text=True,
-                              timeout=60, check=False)
+        done = run_drumlin(*arguments, *flags, env={**os.environ, **key})
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr

@@ -19,8 +19,8 @@ import shlex
 import shutil
 import subprocess
 
-from with_files import KIB, QUICK, SMALL_CHUNKS, WithFiles, body_files, is_fragment
-from world import ROOT, World, cluster
+from support.files import KIB, QUICK, SMALL_CHUNKS, WithFiles, body_files, is_fragment
+from support.world import ROOT, World, cluster
 
 from growing import PATIENCE_S, admin, await_rest, token, wait_until  # isort: skip
 

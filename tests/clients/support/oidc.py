@@ -14,7 +14,7 @@ import time
 import typing
 import urllib.request
 
-from world import ROOT
+from support.world import ROOT
 
 Json = dict[str, typing.Any]
 

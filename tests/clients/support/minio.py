@@ -12,8 +12,7 @@ import typing
 import urllib.request
 
 import botocore.config
-
-from world import BINARY, REGION, ROOT, cluster, new_client
+from support.world import BINARY, REGION, ROOT, cluster, new_client
 
 MC = os.path.join(ROOT, "build", "venv", "mc", "bin", "mc")
 MINIO = os.path.join(ROOT, "build", "venv", "minio", "bin", "minio")

@@ -18,7 +18,7 @@ import botocore.awsrequest
 import botocore.config
 import botocore.credentials
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 sys.path.insert(0, os.path.join(ROOT, "tools"))
 import cluster  # noqa: E402
 

@@ -14,11 +14,11 @@ import typing
 import unittest
 
 import botocore.exceptions
-
-from with_api import Json, call_api
-from with_minio import ROOT_PASSWORD, ROOT_USER, Server
-from with_sites import two_sites
-from world import BINARY, ROOT, World, cluster
+from support.api import Json, call_api
+from support.minio import ROOT_PASSWORD, ROOT_USER, Server
+from support.program import run_drumlin
+from support.sites import two_sites
+from support.world import ROOT, World, cluster
 
 NATS = os.path.join(ROOT, "build", "venv", "nats", "usr", "sbin", "nats-server")
 KAFKA = os.path.join(ROOT, "build", "venv", "kafka")
@@ -73,8 +73,7 @@ class WithRemotes(unittest.TestCase):
         return standby, lambda: self.assertEqual(sites.follow(standby.cluster).returncode, 0)
 
     def drumlin(self, *arguments: str, world: World | None = None, code: int = 0) -> str:
-        done = subprocess.run([BINARY, *arguments, "--config", (world or self.world).nodes[0].config],
-                              capture_output=True, text=True, timeout=600, check=False)
+        done = run_drumlin(*arguments, node=(world or self.world).nodes[0], timeout=600)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 

@@ -8,8 +8,8 @@ import threading
 import time
 import typing
 
-from proxy import RoundRobin
-from world import World, cluster
+from support.proxy import RoundRobin
+from support.world import World, cluster
 
 
 def has_port(pid: int | None, port: int) -> bool:

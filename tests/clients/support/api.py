@@ -8,8 +8,8 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from with_users import WithUsers
-from world import World
+from support.users import WithUsers
+from support.world import World
 
 Json = dict[str, typing.Any]
 

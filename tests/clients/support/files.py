@@ -7,8 +7,8 @@ import random
 import typing
 import unittest
 
-from with_api import at_newest_level, call_api
-from world import World, cluster
+from support.api import at_newest_level, call_api
+from support.world import World, cluster
 
 from growing import Json, admin, wait_until  # isort: skip
 
@@ -16,6 +16,7 @@ KIB = 1 << 10
 MIB = 1 << 20
 # Bodies of some hundred KiB then have several stripes.
 SMALL_CHUNKS = {"storage.inline_bytes": "16384", "storage.chunk_bytes": "32768"}
+STRIPE = 4 * 32 * KIB
 QUICK = {"cluster.shards": "4", "timers.reader_patience_ms": "2000", "limits.least_part_bytes": "1"}
 
 

@@ -11,9 +11,8 @@ import typing
 import unittest
 
 import botocore.exceptions
-
-from with_files import MIB, WithFiles, ask
-from world import BINARY, World, cluster
+from support.files import MIB, WithFiles, ask
+from support.world import BINARY, World, cluster
 
 from growing import wait_until  # isort: skip
 

@@ -10,10 +10,10 @@ import subprocess
 import time
 
 from botocore.exceptions import ClientError
-from with_files import ask
-from with_grown import InstalledNode
-from with_health import WithHealth
-from world import BINARY, World, cluster
+from support.files import ask
+from support.grown import InstalledNode
+from support.health import WithHealth
+from support.world import BINARY, World, cluster
 
 from growing import PATIENCE_S, Json, admin, await_rest, view, wait_until  # isort: skip
 

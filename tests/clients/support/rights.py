@@ -2,10 +2,10 @@
 
 import json
 
-from with_api import Json, call_api
-from with_oidc import Provider
-from with_tenants import User, WithTenants, policy_of
-from with_users import Client
+from support.api import Json, call_api
+from support.oidc import Provider
+from support.tenants import User, WithTenants, policy_of
+from support.users import Client
 
 
 class WithRights(WithTenants):
