@@ -7,6 +7,7 @@
 #include "base/format/archive.h"
 #include "router/ask_shard.h"
 #include "router/buckets/usage.h"
+#include "router/retry_while_full.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
@@ -105,14 +106,19 @@ bool is_declaration(const store::Configure& request) {
          (shard::declares_consumers(request.item) || request.item.starts_with(shard::kIndexItem));
 }
 
+Result<Reply> Buckets::write(uint32_t shard, shard::Command& command, Instant deadline) {
+  return retry_while_full(runtime_, nullptr, deadline,
+                          [&] { return shards_.write(shard, command, deadline); });
+}
+
 Result<Reply> Buckets::catalogue(shard::Command command, Instant deadline) {
-  return shards_.write(kCatalogue, std::move(command), deadline);
+  return write(kCatalogue, command, deadline);
 }
 
 // A step that any driver may repeat at any time.
 Result<Reply> Buckets::take_step(uint32_t shard, shard::Command command, Instant deadline) {
   repeat_late(shard, command);
-  return shards_.write(shard, std::move(command), deadline);
+  return write(shard, command, deadline);
 }
 
 // Simulates a driver that was held up for seconds before this step.

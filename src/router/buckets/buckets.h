@@ -100,6 +100,7 @@ class Buckets {
   Result<shard::BucketRecord> record(std::string_view name, Instant deadline);
   Result<shard::ListBucketsReply> page(shard::ListBuckets query, Instant deadline);
   Result<std::vector<shard::BucketRecord>> half_done(Instant deadline);
+  Result<shard::Reply> write(uint32_t shard, shard::Command& command, Instant deadline);
   Result<shard::Reply> catalogue(shard::Command command, Instant deadline);
   Result<shard::Reply> take_step(uint32_t shard, shard::Command command, Instant deadline);
   void repeat_late(uint32_t shard, const shard::Command& command);

@@ -9,6 +9,7 @@
 #include "router/objects/body_reader.h"
 #include "router/objects/encryptor.h"
 #include "router/objects/expiry.h"
+#include "router/retry_while_full.h"
 #include "runtime/run_cpu.h"
 
 namespace drumlin::router {
@@ -21,19 +22,6 @@ using store::Written;
 // Time to tell a shard that a draft is dropped. If that fails, its leader finds out
 // (replica/pins/leftover_remover.h).
 constexpr Duration kDropTime = 30s;
-constexpr Duration kAgain = 100ms;
-
-// Repeats a write while the shard's queue is full, which is soon over: the refused write had no
-// effect. Otherwise the client would have to send the whole body again, or the chunks of a dropped
-// draft would stay.
-template <typename Write>
-auto retry_while_full(Runtime& runtime, Cancellation& stop, Instant deadline, const Write& write) {
-  for (;;) {
-    auto done = write();
-    const bool later = done.is(Code::kExhausted) && after(runtime.clock(), kAgain) < deadline;
-    if (!later || !runtime.sleep_for(kAgain, &stop).ok()) return done;
-  }
-}
 
 // A new bucket of the same name may have another encryption, no object lock, or the key in another
 // shard, where the draft's number means another body.
@@ -152,7 +140,7 @@ void LargeRequests::end_body(const store::Draft& draft) {
   runtime_.spawn("drop body", [this, draft] {
     const Instant deadline = after(runtime_.clock(), kDropTime);
     const shard::DropBody drop{draft.body};
-    (void)retry_while_full(runtime_, stopping_, deadline,
+    (void)retry_while_full(runtime_, &stopping_, deadline,
                            [&] { return shards_.write(draft.shard, command_of(drop), deadline); });
   });
 }
@@ -201,7 +189,7 @@ Result<Blob> LargeRequests::on(store::ReadCached& request, const Call& /*call*/)
 Result<Written> LargeRequests::write_with_retry(const shard::BucketRecord& bucket,
                                                 std::string_view key, shard::Command command,
                                                 const Call& call) {
-  return retry_while_full(runtime_, stopping_, call.deadline,
+  return retry_while_full(runtime_, &stopping_, call.deadline,
                           [&] { return access_.write_object(bucket, key, command, call); });
 }
 
