@@ -15,7 +15,7 @@ enable_testing()
 
 # Bottom to top; a room may only depend on rooms listed before it.
 set(DRUMLIN_ROOMS
-  base runtime observe raft wal kv coding bodies drives rpc txn shard auth encryption lifecycle feed http proxy client backup store replica salvage placement router
+  base runtime observe schema raft wal kv coding bodies drives rpc txn shard auth encryption lifecycle feed http proxy client backup store replica salvage placement router
   tls site xml tar notify tracing oidc identity iam audit console s3 api setup minio transfer remote membership node host cli server)
 foreach(room IN LISTS DRUMLIN_ROOMS)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/src/${room}/CMakeLists.txt)

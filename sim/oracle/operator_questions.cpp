@@ -92,7 +92,9 @@ void AdvisedOperator::poll_verifications(ApiClient& client) {
     verifications_.erase(node);
     // Another client has begun a verification since.
     if (begun.deep && !report.at("deep").as_bool()) continue;
-    if (!node::health::judge_verification(report.as_object()).empty()) {
+    if (!node::health::judge_verification(
+             schema::parse<schema::Verification>(boost::json::serialize(report)).value())
+             .empty()) {
       last_refusal_ = fmt::format("node {} verifies: {}", node, answer.body);
       continue;
     }

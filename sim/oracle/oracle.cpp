@@ -60,8 +60,8 @@ bool Oracle::has_whole_rows(uint32_t node, uint32_t shard) const {
   if (!keeps_rows_ || !can_see_rows(node) || !cluster_.replicas_of(shard).contains(NodeId(node)))
     return false;
   replica::ReplicaSet& replicas = *cluster_.node(node)->parts().replicas;
-  return replicas.chunk_upkeep().up_to_date() && !replicas.repair().fetching() &&
-         replicas.repair().bodies_given_up() + replicas.repair().bodies_awaited() == 0 &&
+  return replicas.missing_bodies().complete() &&
+         replicas.repair().missing().lacks_from(shard) == LogIndex() &&
          cluster_.raft().has_all_committed(NodeId(node), GroupId(shard));
 }
 

@@ -9,5 +9,5 @@ add_custom_command(
 drumlin_room(
   NAME api COLD_FOLDERS access admin archive browser lifecycle openapi
     GENERATED ${CMAKE_CURRENT_BINARY_DIR}/descriptions.cpp
-  DEPS base runtime observe http auth lifecycle shard feed store identity audit console xml
+  DEPS base runtime observe schema http auth lifecycle shard feed store identity audit console xml
   LIBS Boost::json)

@@ -12,6 +12,7 @@
 #include "base/blob.h"
 #include "base/status.h"
 #include "http/exchange.h"
+#include "schema/schema.h"
 
 namespace drumlin::api {
 
@@ -31,6 +32,10 @@ struct Response {
 };
 Response text_response(std::string body, int status = 200, std::string_view type = kJson);
 Response json_response(const boost::json::object& body, int status = 200);
+template <typename Answer>
+Response respond_with(const Answer& answer, int status = 200) {
+  return text_response(schema::text_of(answer), status);
+}
 Response no_content();
 // For a function that has written to the exchange itself, or has lost its client.
 Response already_sent();

@@ -6,12 +6,31 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <cstdint>
+#include <stdexcept>
 #include <string>
 #include <string_view>
+
+#include "schema/schema.h"
 
 namespace drumlin::cli {
 
 namespace json = boost::json;
+
+// Converts to the struct of schema.h that its receiver takes.
+struct AnyAnswer {
+  json::value value;
+  template <typename Answer>
+  Answer as() const {
+    Answer out;
+    const Status read = from_json(value, out);
+    return read.ok() ? out : throw std::invalid_argument(read.message());
+  }
+  template <typename Answer, typename = decltype(schema::from_json({}, std::declval<Answer&>()))>
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  operator Answer() const {
+    return as<Answer>();
+  }
+};
 
 // A parameter that takes an object or a value. Converting one to the other would copy it.
 struct ObjectRef {
@@ -41,11 +60,6 @@ inline bool optional_flag(ObjectRef of, std::string_view name) {
 
 inline std::string_view optional_text(ObjectRef of, std::string_view name) {
   return of.object.contains(name) ? std::string_view(of.object.at(name).as_string()) : "";
-}
-
-inline const json::array& optional_list(ObjectRef of, std::string_view name) {
-  static const json::array kEmpty;
-  return of.object.contains(name) ? of.object.at(name).as_array() : kEmpty;
 }
 
 }  // namespace drumlin::cli

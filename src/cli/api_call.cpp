@@ -86,6 +86,12 @@ Result<json::object> ask_json(Runtime& runtime, const Settings& settings, std::s
   return std::move(json::parse(answer).as_object());
 }
 
+Result<AnyAnswer> ask_node(Runtime& runtime, const Settings& settings, std::string_view method,
+                           std::string_view target, std::string_view body) {
+  DRUMLIN_ASSIGN(json::object answer, ask_json(runtime, settings, method, target, body));
+  return AnyAnswer{std::move(answer)};
+}
+
 int print_error(const Status& status) {
   std::fprintf(stderr, "drumlin: %s\n", observe::escape_controls(status.message()).c_str());
   return 1;
@@ -128,14 +134,14 @@ int run_steps(const std::function<Status(Runtime&)>& command) {
 }
 
 int ask_and_print(const Settings& settings, const ApiRequest& request, bool as_json,
-                  const std::function<void(const json::object&)>& print) {
+                  const std::function<void(const AnyAnswer&)>& print) {
   return run_steps([&](Runtime& runtime) -> Status {
     DRUMLIN_ASSIGN(const std::string answer,
                    ask_api(runtime, settings, request.method, request.target, request.body));
     if (as_json) {
       fmt::print("{}", answer);
     } else {
-      print(json::parse(answer).as_object());
+      print({json::parse(answer)});
     }
     return {};
   });

@@ -29,6 +29,9 @@ Result<std::string> ask_api(Runtime& runtime, const Settings& settings, std::str
 // The same for an answer that is a JSON object. Throws if it is not.
 Result<json::object> ask_json(Runtime& runtime, const Settings& settings, std::string_view method,
                               std::string_view target, std::string_view body = {});
+// The same for an answer that schema.h declares.
+Result<AnyAnswer> ask_node(Runtime& runtime, const Settings& settings, std::string_view method,
+                           std::string_view target, std::string_view body = {});
 
 // Runs `command` on a runtime of its own. What it returns, 1 if there can be no runtime, or 130 at once when the process is to
 // end (SIGINT, SIGTERM). If `command` throws, as Boost.JSON does for an unexpected answer, it reports that and returns 1.
@@ -44,7 +47,7 @@ struct ApiRequest {
 };
 // Prints the answer as it is with `as_json`, and otherwise by `print`.
 int ask_and_print(const Settings& settings, const ApiRequest& request, bool as_json,
-                  const std::function<void(const json::object&)>& print);
+                  const std::function<void(const AnyAnswer&)>& print);
 // Prints the line `done` if the request succeeds.
 int ask_and_confirm(const Settings& settings, const ApiRequest& request, const std::string& done);
 

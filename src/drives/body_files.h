@@ -16,6 +16,7 @@
 #include <set>
 #include <vector>
 
+#include "drives/deletion.h"
 #include "drives/drive_set.h"
 #include "drives/reader_cache.h"
 
@@ -63,7 +64,7 @@ class BodyFiles {
   // thread. Does not yield.
   Result<Blob> read_cached(const FileId& id, uint32_t chunk, uint64_t first, uint64_t count);
   // Removes the partial and the complete file from all usable drives.
-  Status remove(const FileId& id);
+  Status remove(const DeletionProof& proof);
 
   // The complete files of a shard on the usable drives, in order.
   // It also removes leftovers of partial files.
@@ -91,8 +92,6 @@ class BodyFiles {
   std::vector<FileId> idle_since(Instant since) const;
   // Whether a file is being written, or may be begun, on the drive.
   bool is_writing_to(const DriveEntry& drive) const;
-  // Gives up the partial file, unless it is in use. Yields.
-  void abandon(const FileId& id);
   // Frees the descriptor of the partial file, unless it is in use. Its chunks stay, unless a sound
   // complete file has them. They move if their drive is being emptied. Yields.
   void close_partial(const FileId& id);
@@ -123,7 +122,7 @@ class BodyFiles {
   Status rewrite(Entry& entry, const FileId& id, const Content& content, const OpenBodyFile& former,
                  const Source& source);
   Status seal(Entry& entry, const FileId& id, const Content& content);
-  Status unlink(Entry& entry, const DrivePtr& drive, const FileId& id);
+  Status unlink(Entry& entry, const DrivePtr& drive, const DeletionProof& proof);
 
   Runtime& runtime_;
   observe::Observer observer_;

@@ -293,10 +293,12 @@ Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content
   if (!entry.partial || !entry.partial->has_all(content))
     return {Code::kUnavailable, "the partial file was lost with its drive"};
   const DrivePtr drive = entry.partial->drive;
-  DRUMLIN_TRY(seal(entry, id, content));
+  Status sealed = seal(entry, id, content);
+  const auto proof = decide(id, sealed.ok() ? Testimony::kStored : Testimony::kUnknown).proof;
   // A file that stays is a duplicate, which upkeep removes.
-  if (former.reader != nullptr && former.drive != drive) unlink(entry, former.drive, id).ignore();
-  return {};
+  if (proof && former.reader != nullptr && former.drive != drive)
+    unlink(entry, former.drive, *proof).ignore();
+  return sealed;
 }
 
 Status BodyFiles::finish(const FileId& id, const Content& content, const Source& source) {
@@ -319,7 +321,8 @@ Status BodyFiles::finish(const FileId& id, const Content& content, const Source&
 
 // The removal is not synced: a file that returns after a crash is found and removed again.
 // REQUIRES: entry.changing is held.
-Status BodyFiles::unlink(Entry& entry, const DrivePtr& drive, const FileId& id) {
+Status BodyFiles::unlink(Entry& entry, const DrivePtr& drive, const DeletionProof& proof) {
+  const FileId& id = proof.file();
   ++entry.generation;
   // The job closes the file, because freeing its blocks takes time.
   auto reader = std::make_shared<std::shared_ptr<const FileReader>>(cache_.take(id).reader);
@@ -331,22 +334,16 @@ Status BodyFiles::unlink(Entry& entry, const DrivePtr& drive, const FileId& id) 
   return removed.is(Code::kNotFound) ? Status() : drives_.judge(drive, removed);
 }
 
-Status BodyFiles::remove(const FileId& id) {
+Status BodyFiles::remove(const DeletionProof& proof) {
+  const FileId& id = proof.file();
   const Use entry(*this, id);
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
   discard(*entry, id);
   for (const DrivePtr& drive : drives_.ranked(id))
-    DRUMLIN_TRY(unlink(*entry, drive, id));
+    DRUMLIN_TRY(unlink(*entry, drive, proof));
   damaged_.erase(id);
   return {};
-}
-
-void BodyFiles::abandon(const FileId& id) {
-  const Use entry(*this, id);
-  if (entry->users > 1) return;
-  const Mutex::Guard guard(entry->changing);
-  discard(*entry, id);
 }
 
 void BodyFiles::close_partial(const FileId& id) {
@@ -384,11 +381,13 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
   if (const Result<OpenBodyFile> other = open(id, file.drive); other.ok()) {
     const std::optional<Trailer>& trailer = leaving.reader->trailer();
     const bool same = !trailer || other->reader->trailer() == trailer;
-    if (same && verify(id, *other, [](uint64_t /*bytes*/) { return Status(); }).ok()) {
+    const bool intact =
+        same && verify(id, *other, [](uint64_t /*bytes*/) { return Status(); }).ok();
+    if (const auto proof = decide(id, intact ? Testimony::kStored : Testimony::kUnknown).proof) {
       DRUMLIN_TRY(prepare(other->drive, id.shard));
       if (!other->drive->usable()) return {Code::kUnavailable, "the drive is not in use"};
       runtime_.probe("drives.duplicate_removed");
-      DRUMLIN_TRY(unlink(*entry, file.drive, id));
+      DRUMLIN_TRY(unlink(*entry, file.drive, *proof));
       damaged_.erase(id);  // the file that stays was just verified
       return {};
     }

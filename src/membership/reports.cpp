@@ -69,11 +69,11 @@ NodeReport Reports::own() {
         std::ranges::count_if(parts_.drives->all(), std::not_fn(&drives::DriveEntry::usable)));
   }
   out.stray_shards = static_cast<uint32_t>(parts_.replicas.shards_with_unproven_files());
-  out.lost_bodies = parts_.replicas.repair().bodies_given_up();
-  out.looks_for_bodies =
-      !parts_.replicas.chunk_upkeep().up_to_date() || parts_.replicas.repair().fetching();
+  const replica::MissingBodies::Summary missing = parts_.replicas.missing_bodies();
+  out.lost_bodies = missing.lost;
+  out.looks_for_bodies = missing.fetching();
   // A node that is to be removed may have the last intact copy of what is damaged here.
-  out.awaited_bodies = parts_.replicas.repair().bodies_awaited() + (has_damage ? 1 : 0);
+  out.awaited_bodies = missing.away + missing.overdue + (has_damage ? 1 : 0);
   for (const NodeId peer : parts_.nodes.connected_peers())
     out.hears.insert(peer);
   for (const auto& [id, group] : parts_.replicas.groups()) {

@@ -33,8 +33,8 @@ struct NodeReport {
   replica::CodingReport coding = {};  // of the shards that it leads
   uint32_t unusable_drives = 0;
   uint32_t stray_shards = 0;      // as replica::ReplicaSet::shards_with_unproven_files()
-  uint64_t lost_bodies = 0;       // as replica::Repair::bodies_given_up()
-  uint64_t awaited_bodies = 0;    // as replica::Repair::bodies_awaited(), and 1 for any damage
+  uint64_t lost_bodies = 0;       // as replica::MissingBodies::Summary::lost
+  uint64_t awaited_bodies = 0;    // those that are away or overdue, and 1 for any damage
   bool looks_for_bodies = false;  // so these two numbers may be too low
   std::string boot_id = {};       // of its machine
   struct Size {

@@ -11,7 +11,6 @@
 #include "minio/admin/requests.h"
 #include "minio/health.h"
 #include "node/access.h"
-#include "node/free_bytes.h"
 #include "router/remote_store.h"
 #include "runtime/reactors.h"
 #include "s3/handler.h"
@@ -114,10 +113,18 @@ minio::CheckHealth health_check(const Frontends::Parts& node, Runtime& runtime) 
   };
 }
 
+// New objects spread evenly over the shards, so the node that has the least space for each of its
+// replicas is full first. Erasure coding is left out, since a body is first stored as whole copies.
 s3::GetFreeBytes free_bytes_check(const Frontends::Parts& node, Runtime& runtime) {
   return [ask = ask_node(node, runtime)]() -> Result<uint64_t> {
-    DRUMLIN_ASSIGN(const std::string cluster, ask(api::GetCluster{}));
-    return free_bytes_of(cluster);
+    DRUMLIN_ASSIGN(const std::string text, ask(api::GetCluster{}));
+    DRUMLIN_ASSIGN(const auto cluster, schema::parse<schema::Cluster>(text));
+    uint64_t per_shard = UINT64_MAX;
+    for (const schema::ClusterNode& each : cluster.nodes) {
+      if (each.free_bytes && each.replicas > 0)
+        per_shard = std::min(per_shard, *each.free_bytes / each.replicas);
+    }
+    return per_shard == UINT64_MAX ? 0 : per_shard * cluster.shards.size();
   };
 }
 

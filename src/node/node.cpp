@@ -217,7 +217,7 @@ void Node::Parts::build_membership() {
   catalogue_copy->load();
   build(recovery, *updater, *services, *replicas, *peer_disks, *catalogue_copy, *router);
   build(disk_views, *peer_disks, *replicas);
-  build(older_replacement, *updater, *peer_disks, *disk_exchange, *replicas, *disk_views,
+  build(older_replacement, *updater, *peer_disks, *disk_exchange, *services, *replicas, *disk_views,
         *recovery);
   build(replacement, *updater, *replicas, *disk_views, *recovery, *older_replacement);
   build(completeness, *registry, *data, *services, *replicas);

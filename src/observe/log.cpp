@@ -51,6 +51,7 @@ std::string unused_name(std::string_view name, const std::vector<std::string>& u
 }  // namespace
 
 std::string json_safe(std::string_view text) {
+  if (std::ranges::all_of(text, is_ascii)) return std::string(text);
   boost::json::error_code not_utf8;
   (void)boost::json::parse(raw_quoted(text), not_utf8);
   if (!not_utf8) return std::string(text);

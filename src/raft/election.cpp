@@ -139,9 +139,9 @@ size_t Raft::copies() const {
   const auto whole = std::count_if(progress_.begin(), progress_.end(), [&](const auto& entry) {
     const Progress& progress = entry.second;
     return progress.active && progress.mark == 0 && !progress.sending_state &&
-           progress.match >= settled_;
+           progress.match >= settled_ && has_data(entry.first);
   });
-  return static_cast<size_t>(whole) + (state_lost_ || damage_.mark != 0 ? 0 : 1);
+  return static_cast<size_t>(whole) + (is_complete(config_.self) ? 1 : 0);
 }
 
 bool Raft::in_lease() const {

@@ -30,6 +30,7 @@ struct Progress {
   // By its last answer. False if that is older than an election timeout.
   bool sound = false;  // it has its state, and has lost no entries
   bool can_lead = false;
+  LogIndex lacks_from;          // see Raft::set_lacks_from()
   uint64_t can_lead_ticks = 0;  // for how long, without a break or a failed transfer
   uint64_t silent_ticks = 0;    // since its last answer
 

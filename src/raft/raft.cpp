@@ -48,6 +48,7 @@ void Raft::send(Message message) {
     message.mark = damage_.mark;
     message.needs_snapshot = state_lost_;
     message.can_lead = can_lead();
+    message.lacks_from = lacks_from_;
   }
   const bool pre_vote =
       message.type == MessageType::kPreVote || message.type == MessageType::kPreVoteReply;

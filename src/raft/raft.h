@@ -121,6 +121,9 @@ class Raft {
   // go on, but it would never know of its own. And nobody campaigns with such a disk. A group that votes alone
   // takes no notice.
   void set_disk_stalled(bool stalled);
+  // The first entry that refers to data outside the log which this replica lacks; 0: none. It
+  // changes no vote and no commit, only is_complete() and copies().
+  void set_lacks_from(LogIndex entry) { lacks_from_ = entry; }
   // Whether the state machine has lost its state, so that entries cannot be applied until a
   // snapshot arrives. Such a replica votes and accepts entries. It campaigns only after a long time
   // without a leader, as its log may be the only complete one. If elected, it accepts no proposals
@@ -160,7 +163,8 @@ class Raft {
   // Enters the joint state, which this or a later leader leaves by itself. New voters must be
   // complete learners. Former voters become learners.
   Status change_voters(const Nodes& voters);
-  // Of a leader: whether the replica answers, has lost nothing, and has all but the newest entries.
+  // Of a leader: whether the replica answers, has lost nothing, and has all but the newest entries,
+  // with their data.
   bool is_complete(NodeId node) const;
   // Nothing unless this is the leader, and has applied an entry of its term and the latest change.
   std::optional<CommittedMembers> committed_members() const;
@@ -296,6 +300,8 @@ class Raft {
 
   // Transfers of leadership (transfer.cpp)
   bool can_lead() const;
+  bool has_log(NodeId node) const;
+  bool has_data(NodeId node) const;
   void note_ability(const Message& m);
   void continue_transfer();
   void abandon_transfer();
@@ -349,6 +355,7 @@ class Raft {
 
   uint64_t ticks_ = 0;
   bool disk_stalled_ = false;
+  LogIndex lacks_from_;
   bool willing_ = true;
   Damage damage_;
   Term damaged_in_;  // leaders up to this term may count on entries that are lost here

@@ -27,6 +27,17 @@ bool Raft::may_be_voter() const {
 }
 
 bool Raft::is_complete(NodeId node) const {
+  return has_log(node) && has_data(node);
+}
+
+// A new leader does not know what was committed a moment ago, and asks for all that is.
+bool Raft::has_data(NodeId node) const {
+  const LogIndex lacking = node == config_.self ? lacks_from_ : progress_.at(node).lacks_from;
+  return lacking == LogIndex() ||
+         lacking > (checked_commit_ == LogIndex() ? commit_ : checked_commit_);
+}
+
+bool Raft::has_log(NodeId node) const {
   if (role_ != Role::kLeader) return false;
   if (node == config_.self) return !state_lost_ && damage_.mark == 0;
   const auto found = progress_.find(node);
@@ -110,7 +121,7 @@ Status Raft::change_voters(const Nodes& voters) {
   }
   const Membership joint = members().entering(voters);
   // The joint state cannot be cancelled, and would stop the group.
-  if (!joint.has_quorum([this](NodeId node) { return is_complete(node); }))
+  if (!joint.has_quorum([this](NodeId node) { return has_log(node); }))
     return {Code::kFailedPrecondition, "too few of the old or new voters answer and are complete"};
   append_membership(joint);
   return {};

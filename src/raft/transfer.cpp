@@ -40,6 +40,7 @@ void Raft::note_ability(const Message& m) {
   progress.silent_ticks = 0;
   progress.sound = m.mark == 0 && !m.needs_snapshot;
   progress.can_lead = m.can_lead;
+  progress.lacks_from = m.lacks_from;
   if (m.from == transferee_) continue_transfer();
 }
 

@@ -74,7 +74,8 @@ struct Message {
   std::vector<Entry> entries;
   std::vector<NodeId> witnesses = {};  // grants: as Raft::Config::witnesses
   DiskId from_disk = {};
-  DiskId to_disk = {};  // of a leader's messages: the disk that its log names
+  DiskId to_disk = {};       // of a leader's messages: the disk that its log names
+  LogIndex lacks_from = {};  // answers to leaders: see Raft::set_lacks_from()
 };
 
 std::string to_string(Role role);

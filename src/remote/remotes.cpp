@@ -112,8 +112,8 @@ Result<boost::json::object> Remotes::undelivered(Task task, const std::string& b
   return handle_undelivered(parts_->c, task, bucket, after);
 }
 
-Result<boost::json::object> Remotes::unused(const std::string& tier, const std::string& folder,
-                                            const std::string& after) {
+Result<schema::UnusedObjects> Remotes::unused(const std::string& tier, const std::string& folder,
+                                              const std::string& after) {
   return list_unused_objects(parts_->c, tier, folder, after);
 }
 

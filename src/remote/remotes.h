@@ -15,6 +15,7 @@
 #include "router/other_site.h"
 #include "router/remote_service.h"
 #include "router/router.h"
+#include "schema/schema.h"
 
 namespace drumlin::remote {
 
@@ -45,8 +46,8 @@ class Remotes final : public router::RemoteService {
 
   // One page of the objects in a tier that no version needs, as the response of
   // /v1/remotes/NAME/unused: see unused_objects.h. Yields.
-  Result<boost::json::object> unused(const std::string& tier, const std::string& folder,
-                                     const std::string& after);
+  Result<schema::UnusedObjects> unused(const std::string& tier, const std::string& folder,
+                                       const std::string& after);
 
   Result<store::RemoteListing> on(store::ListRemotes& request, const store::Call& call) override;
   Result<store::RemoteListing> on(store::ListUsableRemotes& request,

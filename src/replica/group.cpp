@@ -252,7 +252,15 @@ void Group::tell_of_events() {
   }
 }
 
+// The bodies of the entries that were in the log at the start are looked for when these are applied.
+void Group::note_missing_bodies() {
+  const LogIndex lacking = loop_.lacks_from(id_);
+  const bool replays = applied() < recovered_ && (lacking == LogIndex() || lacking > applied());
+  core_->set_lacks_from(replays ? applied() + 1 : lacking);
+}
+
 void Group::tick() {
+  note_missing_bodies();
   if (life_.tick()) core_->tick();
   if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
@@ -289,6 +297,7 @@ void Group::step(raft::Message message) {
   if (services_.watch != nullptr) services_.watch->received(id_, message);
   if (message.type == raft::MessageType::kHeartbeat && message.term >= core_->term())
     life_.heard_leader();
+  note_missing_bodies();
   core_->step(std::move(message));
   waiters_.reached(core_->durable(), core_->commit());
   if (core_->has_output()) loop_.wake(id_);
@@ -386,11 +395,12 @@ void Group::snapshot_installed(LogIndex index, Term term) {
                                "installed a snapshot", {{"shard", id_}, {"index", index}});
   if (services_.watch != nullptr) services_.watch->installed(id_, index, term);
   auditor_.snapshot_installed();
+  if (loop_.bodies() != nullptr) loop_.bodies()->reconcile(static_cast<uint32_t>(id_.value()));
+  note_missing_bodies();
   core_->set_state_lost(false);
   if (core_->install_snapshot(index, term, applier_->loaded_members())) log_.begin_after_snapshot();
   waiters_.snapshot_installed(index);
   lock_waits_.unlocked();
-  if (loop_.bodies() != nullptr) loop_.bodies()->reconcile(static_cast<uint32_t>(id_.value()));
   applied_.notify_all();
   loop_.wake(id_);
 }
@@ -544,7 +554,7 @@ void Group::apply_slowly() {
   loop_.wake(id_);
 }
 
-// Chunks are checked again if the kv may have been rebuilt since the gate let the entry in.
+// Chunks are checked again if the kv may have been rebuilt since the entry arrived.
 void Group::tell_bodies(const raft::Entry& entry, const Applier::Effects& effects) {
   ChunkTracker* const bodies = loop_.bodies();
   if (bodies == nullptr) return;

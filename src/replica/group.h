@@ -125,6 +125,7 @@ class Group {
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();
   void count_uncommitted();
+  void note_missing_bodies();
   void finish_reads(const raft::Output& output);
   void role_changed();
   void snapshot_installed(LogIndex index, Term term);

@@ -34,6 +34,7 @@ struct RaftMessage {
   witnesses @18 :List(UInt64);
   fromDisk @19 :UInt64;        # DiskId
   toDisk @20 :UInt64;
+  lacksFrom @21 :UInt64;
 }
 
 # Everything that one turn of a node's reactor has for one peer on one lane: the messages of many

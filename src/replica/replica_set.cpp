@@ -7,7 +7,6 @@
 #include "replica/cut/cut_requests.h"
 #include "replica/disk/open_groups.h"
 #include "replica/leadership_log.h"
-#include "replica/repair/missing_copies.h"
 
 namespace drumlin::replica {
 namespace {
@@ -38,15 +37,17 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       chunks_(services, groups_, space_),
       repair_(services, static_cast<Loop&>(*this), groups_, space_, chunks_),
       leftovers_(services, groups_, space_, health_),
-      upkeep_(services, groups_, space_, leftovers_, chunks_, repair_),
       gate_(services, chunks_, repair_),
+      upkeep_(services, groups_, space_, leftovers_, chunks_, repair_, gate_),
       proof_(services, groups_, chunks_, repair_, upkeep_),
-      strays_(services, groups_, chunks_, proof_),
-      eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, strays_),
+      collector_(services, groups_, upkeep_, chunks_, proof_),
+      eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, collector_),
       scrub_(services, groups_, repair_),
       verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
-      requests_(services, groups_, space_, health_, repair_),
-      inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_}),
+      receipts_(services, outbox_),
+      requests_(services, groups_, space_, health_, repair_, receipts_),
+      inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_,
+              receipts_}),
       cached_bytes_(services.observer.metrics.counter(
           "drumlin_body_cached_bytes_total",
           "Bytes of bodies that a client's own reactor read from this node's caches")) {
@@ -90,15 +91,16 @@ void ReplicaSet::start() {
   services_.runtime.spawn("repair", [this] { repair_.run(stopping_); });
   services_.runtime.spawn("scrub", [this] { scrub_.run(stopping_); });
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
-  strays_.look_at_all();
-  services_.runtime.spawn("strays", [this] { strays_.run(stopping_); });
+  collector_.drives_changed();
+  services_.runtime.spawn("collector", [this] { collector_.run(stopping_); });
   services_.runtime.spawn("catch up", [this] { catch_up_.run(stopping_); });
   if (services_.files != nullptr) start_files();
 }
 
 void ReplicaSet::start_files() {
   drives::BodyFiles& files = *services_.files;
-  coder_ = std::make_unique<Coder>(services_, groups_, requests_, space_, chunks_, stopping_);
+  coder_ = std::make_unique<Coder>(services_, groups_, requests_, space_, chunks_, collector_,
+                                   stopping_);
   relocation_ = std::make_unique<drives::Relocation>(
       services_.runtime, files, static_cast<uint32_t>(voters_.size()), [this](uint64_t bytes) {
         return services_.coding_rate.pass(services_.runtime, bytes,
@@ -106,25 +108,23 @@ void ReplicaSet::start_files() {
       });
   files.set_events({[this] {
                       upkeep_.drives_changed();
-                      strays_.look_at_all();
+                      collector_.drives_changed();
                       coder_->drives_changed();
                     },
                     [this](const drives::FileId& id) {
                       id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
                                    : coder_->fragment_damaged(id.shard);
                     }});
-  upkeep_.set_fragment_checks({std::bind_front(&Coder::has_all_fragments, coder_.get()),
+  upkeep_.set_fragment_checks({std::bind_front(&Coder::ask_holders, coder_.get()),
                                std::bind_front(&Coder::fragments_suffice, coder_.get())});
   coder_->start();
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
-  services_.runtime.spawn("missing copies",
-                          [this] { find_missing_copies(services_, groups_, repair_, stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
 }
 
 size_t ReplicaSet::shards_with_unproven_files() const {
-  return std::max(strays_.shards(), coder_ == nullptr ? 0 : coder_->unjudged_shards());
+  return std::max(collector_.shards_with_stray_copies(), collector_.unjudged_shards());
 }
 
 CodingReport ReplicaSet::coding_without(NodeId node) const {
@@ -222,8 +222,8 @@ void ReplicaSet::tick() {
 
 // A body that no replica has is not waited for.
 bool ReplicaSet::has_all_bodies(GroupId group) const {
-  return upkeep_.up_to_date() && !repair_.fetching() && repair_.tally().waiting == 0 &&
-         !repair_.awaits_drive(static_cast<uint32_t>(group.value()));
+  return repair_.missing().summary(static_cast<uint32_t>(group.value())).settled() &&
+         repair_.tally().waiting == 0;
 }
 
 // Removes rows in the kv that the shards no longer need.

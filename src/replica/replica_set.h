@@ -2,12 +2,12 @@
 // headers in this order:
 //
 //   inbox.h        what other nodes send: commands, queries, Raft messages, chunks, snapshots
-//   requests.h     whether this node takes a command: does it lead, has it room and all chunks?
+//   requests.h     whether this node takes a command: does it lead, has it room?
+//   receipts.h     a quorum must have the large bodies that it names
 //   group.h        one shard's replica: a proposal goes through its Raft core ...
 //   group_log.h    ... into the WAL of this node,
 //   turns/         ... turn by turn,
-//   outbox.h       ... to the other replicas, where
-//   gate.h         ... an entry waits for the chunks that it names;
+//   outbox.h       ... to the other replicas;
 //   applier.h      once committed it changes the shard's state in the kv, and has its answer
 //
 // Maintenance:
@@ -26,7 +26,7 @@
 //   space.h, disk_health.h      a disk that is full or stalls
 //   catch_up.h                  a full replica that has missed deletions
 //   members/eviction.h          a replica that has moved to another node
-//   copies/strays.h             its copies of large bodies, which go only with proof
+//   collector/collector.h       its copies of large bodies, and fragments, go only with proof
 //   leader_balancer.h           which node leads a shard
 //   cut_participant.h           where the log ended at one instant, for backups and a standby
 //   cluster_time.h              what time it is
@@ -41,9 +41,9 @@
 #include "drives/relocation.h"
 #include "replica/chunks/chunk_upkeep.h"
 #include "replica/chunks/chunks.h"
-#include "replica/chunks/gate.h"
 #include "replica/cluster_time.h"
 #include "replica/coding/report.h"
+#include "replica/collector/collector.h"
 #include "replica/disk/catch_up.h"
 #include "replica/disk/compaction.h"
 #include "replica/disk/disk_health.h"
@@ -170,7 +170,8 @@ class ReplicaSet : public LocalReplicas, private Loop {
   // Whether no body file has to move to another drive.
   bool files_in_place() const { return relocation_ == nullptr || relocation_->done(); }
   CopyProof& copy_proof() { return proof_; }
-  const Strays& strays() const { return strays_; }
+  const Collector& collector() const { return collector_; }
+  MissingBodies::Summary missing_bodies() const { return repair_.missing().summary(); }
   Repair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }
   Verifier& verifier() { return verifier_; }
@@ -194,6 +195,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   }
   ChunkTracker* bodies() override { return &upkeep_; }
   bool has_all_bodies(GroupId group) const override;
+  LogIndex lacks_from(GroupId group) const override {
+    return repair_.missing().lacks_from(static_cast<uint32_t>(group.value()));
+  }
   Cancellation* stopping() override { return &stopping_; }
   Semaphore& snapshot_turns(NodeId peer) override;
 
@@ -217,14 +221,15 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Chunks chunks_;
   Repair repair_;
   LeftoverRemover leftovers_;
-  ChunkUpkeep upkeep_;
   Gate gate_;
+  ChunkUpkeep upkeep_;
   CopyProof proof_;
-  Strays strays_;
+  Collector collector_;
   Eviction eviction_;
   Scrub scrub_;
   Verifier verifier_;
   std::map<NodeId, Semaphore> snapshot_turns_;
+  Receipts receipts_;
   Requests requests_;
   Inbox inbox_;
   // Both are null without Services::files.

@@ -138,6 +138,8 @@ class Loop {
   virtual const ClusterTime* clocks() const { return nullptr; }  // null in tests
   // Whether this node could do without the other replicas of the group.
   virtual bool has_all_bodies(GroupId /*group*/) const { return true; }
+  // As MissingBodies::lacks_from().
+  virtual LogIndex lacks_from(GroupId /*group*/) const { return {}; }
   // For calls that wait long: cancelled when the node stops. Null in tests.
   virtual Cancellation* stopping() { return nullptr; }
   // Limits the number of snapshots sent at once, as each pins a view of the kv. Each peer has its

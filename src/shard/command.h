@@ -418,7 +418,7 @@ bool is_kind(std::string_view encoded) {
 }
 // Whether the command must be synced under every policy of the log. The same requirement.
 bool needs_sync(std::string_view encoded);
-// The large bodies whose chunks a replica must have before the command is in its log.
+// The large bodies that a quorum must have before the command is proposed.
 // Made by encode(), of any release.
 std::vector<LargeBody> chunks_in(std::string_view encoded);
 // Puts the leader's time into an encoded command. REQUIRES: one made by encode().

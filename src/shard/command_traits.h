@@ -30,8 +30,8 @@ enum class Syncing : uint8_t {
   kAlways,
 };
 
-// Whether the command can name large bodies, whose chunks a replica must have before the command is
-// in its log. chunks_in() in command.h lists them.
+// Whether the command can name large bodies, which a quorum must have before the command is
+// proposed. chunks_in() in command.h lists them.
 enum class LargeBodies : uint8_t { kNone, kNamed };
 
 struct CommandTraits {

@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 27> kFeatures = {
+inline constexpr std::array<std::string_view, 28> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -48,6 +48,7 @@ inline constexpr std::array<std::string_view, 27> kFeatures = {
     "members that are disks",
     "owners of remotes, and sites that remember their partners",
     "deleted objects that stay for their readers",
+    "entries that do not wait for their bodies",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
@@ -110,6 +111,7 @@ inline constexpr uint32_t kNotices = 25;           // of tiers and replication, 
 inline constexpr uint32_t kRulesWithoutKms = 25;   // of replication
 inline constexpr uint32_t kPins = 26;              // replica/pins/messages.h
 inline constexpr uint32_t kRenewedCreations = 26;  // of buckets, after a fail-back
+inline constexpr uint32_t kReceipts = 27;          // replica/chunks/receipts.h
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

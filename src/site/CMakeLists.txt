@@ -1,1 +1,1 @@
-drumlin_room(NAME site COLD DEPS base runtime observe http tls shard store replica router LIBS fmt::fmt Boost::json)
+drumlin_room(NAME site COLD DEPS base runtime observe schema http tls shard store replica router LIBS fmt::fmt Boost::json)

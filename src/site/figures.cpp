@@ -1,10 +1,8 @@
 #include "site/figures.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "base/text/text.h"
-#include "base/text/utc.h"
 #include "observe/log.h"
 
 namespace drumlin::site {
@@ -49,46 +47,16 @@ std::string_view step_name(SiteStep step) {
   DRUMLIN_UNREACHABLE("step");
 }
 
-boost::json::value json_of(WallTime time) {
-  return time == WallTime() ? boost::json::value() : boost::json::value(rfc3339(time));
-}
-boost::json::value json_of(std::optional<uint64_t> number) {
-  return number ? boost::json::value(*number) : boost::json::value();
-}
-boost::json::value json_of(std::string_view text) {
-  return text.empty() ? boost::json::value() : boost::json::value(observe::json_safe(text));
+std::optional<schema::UnreadableObjects> describe_unreadable(const shard::Unreadable& unreadable) {
+  if (unreadable.count == 0) return std::nullopt;
+  return schema::UnreadableObjects{unreadable.count, unreadable.names};
 }
 
-// As in all answers of the API, what has no value is left out.
-boost::json::object without_nulls(const boost::json::object& members) {
-  boost::json::object out;
-  for (const auto& member : members) {
-    if (!member.value().is_null()) out.insert(member);
-  }
-  return out;
-}
-
-boost::json::value json_of(const shard::Unreadable& unreadable) {
-  if (unreadable.count == 0) return {};
-  boost::json::array names;
-  for (const std::string& each : unreadable.names)
-    names.push_back(json_of(each));
-  return boost::json::object{{"count", unreadable.count}, {"examples", std::move(names)}};
-}
-
-boost::json::value json_of(const shard::Verification& last, uint64_t asked) {
-  if (asked == 0) return {};
-  // The standby may not have begun yet.
-  const shard::Verification shown = last.number == asked ? last : shard::Verification();
-  boost::json::array examples;
-  for (const std::string& each : shown.examples)
-    examples.push_back(json_of(each));
-  return without_nulls({{"number", asked},
-                        {"ended", json_of(shown.ended)},
-                        {"items", shown.items},
-                        {"differences", shown.differences},
-                        {"examples", std::move(examples)},
-                        {"unreadable", json_of(shown.unreadable)}});
+schema::SiteVerification describe_verification(const shard::Verification& last, uint64_t asked) {
+  if (last.number != asked) return {asked};  // the standby has not begun yet
+  return {asked,         last.ended,
+          last.items,    last.differences,
+          last.examples, describe_unreadable(last.unreadable)};
 }
 
 }  // namespace
@@ -128,40 +96,35 @@ std::string in_words(const shard::Unreadable& unreadable) {
   return names.empty() ? count : count + " (" + join(names, ", ") + ")";
 }
 
-boost::json::object to_json(const shard::SiteView& site, WallTime now) {
+schema::Site describe(const shard::SiteView& site, WallTime now) {
   const shard::SiteRecord& record = site.record;
   const Figures figures = figures_of(site, now);
   const bool has_peer = figures.role != "none";
-  boost::json::array peer;
-  for (const std::string& url : has_peer ? record.peer : std::vector<std::string>())
-    peer.push_back(json_of(url));
-  const bool is_standby = figures.role == "standby";
-  const boost::json::object out{
-      {"role", figures.role},
-      {"step", json_of(figures.step)},
-      {"epoch", record.epoch},
-      {"paired", figures.paired},
-      {"takes_writes", takes_writes(record.role) && !figures.stops_writes},
-      {"peer", std::move(peer)},
-      {"as_of", json_of(site.moment.time)},
-      {"lag_s", figures.lag ? boost::json::value(to_seconds(*figures.lag)) : boost::json::value()},
-      {"last_contact", json_of(site.contact)},
-      {"measured", json_of(site.report.feed.time)},
-      {"waiting_bytes", json_of(figures.waiting_bytes)},
-      {"waiting_changes", json_of(figures.waiting_changes)},
-      {"feed_room_bytes", json_of(figures.feed_room)},
-      {"feed_limit_bytes", figures.feed_limit},
-      {"feed_overflowed", figures.overflowed},
-      {"comparing_shards", site.report.comparing},
-      {"received_bytes", site.report.received},
-      {"max_lag_s", has_peer ? to_seconds(record.max_lag) : 0},
-      {"bytes_per_s", has_peer ? record.bytes_per_s : 0},
-      {"problem", json_of(site.report.problem)},
-      {"unreadable_at_other_site", json_of(figures.other.unreadable)},
-      {"last_failure", json_of(record.failure)},
-      {"verification",
-       is_standby ? json_of(site.report.verification, record.verify) : boost::json::value()}};
-  return without_nulls(out);
+  schema::Site out{.role = std::string(figures.role),
+                   .step = std::string(figures.step),
+                   .epoch = record.epoch,
+                   .paired = figures.paired,
+                   .takes_writes = takes_writes(record.role) && !figures.stops_writes,
+                   .peer = has_peer ? record.peer : schema::Strings(),
+                   .as_of = site.moment.time,
+                   .last_contact = site.contact,
+                   .measured = site.report.feed.time,
+                   .waiting_bytes = figures.waiting_bytes,
+                   .waiting_changes = figures.waiting_changes,
+                   .feed_room_bytes = figures.feed_room,
+                   .feed_limit_bytes = figures.feed_limit,
+                   .feed_overflowed = figures.overflowed,
+                   .comparing_shards = site.report.comparing,
+                   .received_bytes = site.report.received,
+                   .max_lag_s = has_peer ? to_seconds(record.max_lag) : 0,
+                   .bytes_per_s = has_peer ? record.bytes_per_s : 0,
+                   .problem = site.report.problem,
+                   .unreadable_at_other_site = describe_unreadable(figures.other.unreadable),
+                   .last_failure = record.failure};
+  if (figures.lag) out.lag_s = to_seconds(*figures.lag);
+  if (figures.role == "standby" && record.verify != 0)
+    out.verification = describe_verification(site.report.verification, record.verify);
+  return out;
 }
 
 }  // namespace drumlin::site

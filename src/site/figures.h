@@ -1,12 +1,12 @@
 // What status, health rules and metrics say about the sites. Pure.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "schema/schema.h"
 #include "shard/site/record.h"
 
 namespace drumlin::site {
@@ -33,6 +33,6 @@ Figures figures_of(const shard::SiteView& site, WallTime now);
 std::string in_words(const shard::Unreadable& unreadable);
 
 // As GET /v1/site answers.
-boost::json::object to_json(const shard::SiteView& site, WallTime now);
+schema::Site describe(const shard::SiteView& site, WallTime now);
 
 }  // namespace drumlin::site

@@ -138,8 +138,8 @@ class Follower {
 
   Status fail_back() {
     if (!request_.discard_lost) {
-      DRUMLIN_ASSIGN(const boost::json::object lost, list_lost(c_, site_, {}, 1));
-      if (!lost.at("changes").as_array().empty() || !lost.at("complete").as_bool()) {
+      DRUMLIN_ASSIGN(const schema::LostChanges lost, list_lost(c_, site_, {}, 1));
+      if (!lost.changes.empty() || !lost.complete) {
         return {Code::kFailedPrecondition,
                 "this cluster has changes that the new primary lacks. List them with `drumlin "
                 "admin site lost`, copy what you need, and repeat this command with "

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/hash/digest.h"
-#include "base/text/utc.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/replication/rules.h"
@@ -33,62 +32,55 @@ struct LostCursor {
   }
 };
 
-void name_bucket(boost::json::object& out, std::string_view stored) {
-  if (shard::is_namespace(stored)) {
-    out["namespace"] = shard::namespace_of_bucket(stored);
-  } else if (!stored.empty()) {
-    out["bucket"] = stored;
-  }
-}
-
 // nullopt: the item is no change that a client has made.
-Result<std::optional<boost::json::object>> describe_lost(const shard::SiteItem& item,
-                                                         const shard::Cut::Shard& kept) {
+Result<std::optional<schema::LostChange>> describe_lost(const shard::SiteItem& item,
+                                                        const shard::Cut::Shard& kept) {
   const shard::ItemKind kind = shard::kind_of_item(item.name);
-  boost::json::object out{{"time", rfc3339(item.time)}};
+  schema::LostChange out{item.time};
   if (kind == shard::ItemKind::kBucketRecord) {
-    out["change"] = item.value ? "bucket" : "bucket_deleted";
-    name_bucket(out, std::string_view(item.name).substr(1));
+    out.change = item.value ? "bucket" : "bucket_deleted";
+    shard::name_bucket(std::string_view(item.name).substr(1), out);
   } else if (kind == shard::ItemKind::kVersion) {
     const shard::VersionName name = shard::VersionName::parse(item.name);
-    out["change"] = "deleted";
-    name_bucket(out, item.bucket);
-    out["key"] = observe::json_safe(name.key);
-    if (name.id != 0) out["version_id"] = store::version_text(name.id);
+    out.change = "deleted";
+    shard::name_bucket(item.bucket, out);
+    out.key = name.key;
+    if (name.id != 0) out.version_id = store::version_text(name.id);
     if (!item.value) return std::optional(std::move(out));
     DRUMLIN_ASSIGN(const auto version, shard::VersionItem::decode(*item.value, name.id));
     const shard::ObjectRecord& object = version.kept.object;
     // It has only become the present version, or has ceased to be.
-    if (!item.fresh && object.version <= kept.settled) return std::optional<boost::json::object>();
-    out["change"] = version.kept.marker ? "delete_marker" : item.fresh ? "written" : "metadata";
-    if (!object.source_id.empty()) out["version_id"] = observe::json_safe(object.source_id);
-    out["version"] = object.version;
-    if (!version.kept.marker) out["size"] = object.size;
-    if (!version.kept.marker) out["etag"] = observe::json_safe(object.attributes.etag);
+    if (!item.fresh && object.version <= kept.settled) return std::optional<schema::LostChange>();
+    out.change = version.kept.marker ? "delete_marker" : item.fresh ? "written" : "metadata";
+    if (!object.source_id.empty()) out.version_id = object.source_id;
+    out.version = object.version;
+    if (!version.kept.marker) out.size = object.size;
+    if (!version.kept.marker) out.etag = object.attributes.etag;
   } else {
-    return std::optional<boost::json::object>();
+    return std::optional<schema::LostChange>();
   }
   return std::optional(std::move(out));
 }
 
 Status add_changes_of_rights(const shard::SiteItem& item, bool revocations,
-                             boost::json::array& out) {
+                             std::vector<schema::LostChange>& out) {
   DRUMLIN_ASSIGN(const auto changes, shard::changes_of_rights(item));
   for (const shard::RightsChange& each : changes) {
     if (each.revokes != revocations) continue;
-    boost::json::object change{
-        {"time", rfc3339(item.time)}, {"change", "users"},
-        {"kind", each.kind},          {"name", observe::json_safe(each.name)},
-        {"what", each.what},          {"revokes", each.revokes}};
-    if (!each.subject.empty()) change["subject"] = observe::json_safe(each.subject);
-    out.emplace_back(std::move(change));
+    out.push_back({.time = item.time,
+                   .change = "users",
+                   .kind = std::string(each.kind),
+                   .name = each.name,
+                   .what = std::string(each.what),
+                   .subject = each.subject,
+                   .revokes = each.revokes});
   }
   return {};
 }
 
 // One change of a bucket takes several entries.
-bool repeats(boost::json::object change, const boost::json::object& before) {
-  change["time"] = before.at("time");
+bool repeats(schema::LostChange change, const schema::LostChange& before) {
+  change.time = before.time;
   return change == before;
 }
 
@@ -225,7 +217,7 @@ Status queue_lost_keys(const Context& c, const GiveUpChanges& request) {
   return {};
 }
 
-Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& site,
+Result<schema::LostChanges> list_lost(const Context& c, const shard::SiteView& site,
                                       std::string_view after, uint32_t limit) {
   const shard::Cut& kept = site.cut;
   if (kept.shards.size() != c.shards.shards()) {
@@ -234,33 +226,28 @@ Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& s
                   "listed");
   }
   DRUMLIN_ASSIGN(LostCursor at, parse_cursor(after, c.shards.shards()));
-  boost::json::array changes;
+  schema::LostChanges out{site.moment.time, /*complete=*/true};
+  std::vector<schema::LostChange>& changes = out.changes;
   std::set<std::pair<std::string, uint64_t>> listed;
-  bool complete = true;
   const Instant deadline = c.deadline();
   while (at.shard < kept.shards.size() && changes.size() < limit) {
     const shard::Cut::Shard& of_shard = kept.shards[at.shard];
     DRUMLIN_ASSIGN(const auto page, read_lost(c, kept, at, limit, deadline));
-    complete = complete && page.state != shard::SitePage::State::kGap;
+    if (page.state == shard::SitePage::State::kGap) out.complete = false;
     for (const shard::SiteItem& item : page.items) {
       DRUMLIN_TRY(add_changes_of_rights(item, at.revocations, changes));
       if (at.revocations) continue;
       DRUMLIN_ASSIGN(auto change, describe_lost(item, of_shard));
       // A receipt of replication, or a later version, rewrites a version's row without changing it.
-      if (change && change->contains("version") &&
-          !listed.emplace(item.name, change->at("version").to_number<uint64_t>()).second) {
+      if (change && change->version && !listed.emplace(item.name, *change->version).second)
         continue;
-      }
-      if (change && (changes.empty() || !repeats(*change, changes.back().as_object())))
+      if (change && (changes.empty() || !repeats(*change, changes.back())))
         changes.emplace_back(std::move(*change));
     }
     at = page.more ? LostCursor{at.shard, page.through.index, page.last, at.revocations}
                    : LostCursor{at.shard + (at.revocations ? 0 : 1), 0, {}};
   }
-  boost::json::object out{{"as_of", rfc3339(site.moment.time)},
-                          {"complete", complete},
-                          {"changes", std::move(changes)}};
-  if (at.shard < kept.shards.size()) out["next"] = base64url_encode(encode_value(at));
+  if (at.shard < kept.shards.size()) out.next = base64url_encode(encode_value(at));
   return out;
 }
 

@@ -1,9 +1,9 @@
 // What only a fenced site has: the changes that are not in the cut that its successor has kept.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <string>
 
+#include "schema/schema.h"
 #include "site/context.h"
 #include "site/protocol.h"
 
@@ -11,7 +11,7 @@ namespace drumlin::site {
 
 // As GET /v1/site/lost answers. Returns at least `limit` changes, unless they end. Yields.
 // kInvalidArgument: `after` is no cursor. REQUIRES: the site is fenced, and `site` has its cut.
-Result<boost::json::object> list_lost(const Context& c, const shard::SiteView& site,
+Result<schema::LostChanges> list_lost(const Context& c, const shard::SiteView& site,
                                       std::string_view after, uint32_t limit);
 
 // Tells the new primary which replicated keys have lost changes, before this site forgets them.

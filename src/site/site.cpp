@@ -1,6 +1,5 @@
 #include "site/site.h"
 
-#include <boost/json.hpp>
 #include <utility>
 
 #include "router/router.h"
@@ -25,7 +24,7 @@ constexpr Duration kFenceTimeout = 2s;  // so that the answer can say whether it
 constexpr int kRaces = 5;
 
 std::string status_json(const shard::SiteView& site, WallTime now) {
-  return boost::json::serialize(to_json(site, now)) + "\n";
+  return schema::text_of(describe(site, now));
 }
 
 // Stores what `decide` returns. The standby's driver may take a new revision meanwhile.
@@ -174,8 +173,8 @@ Result<std::string> Site::lost(const std::string& after, uint32_t limit) {
             ". If its standby was promoted and cannot reach it, `drumlin admin site follow URL` "
             "fences it");
   }
-  DRUMLIN_ASSIGN(const boost::json::object page, list_lost(c, site, after, limit));
-  return boost::json::serialize(page) + "\n";
+  DRUMLIN_ASSIGN(const schema::LostChanges page, list_lost(c, site, after, limit));
+  return schema::text_of(page);
 }
 
 }  // namespace drumlin::site

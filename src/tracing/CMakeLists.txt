@@ -1,1 +1,1 @@
-drumlin_room(NAME tracing COLD DEPS base runtime observe http tls LIBS fmt::fmt Boost::json)
+drumlin_room(NAME tracing COLD DEPS base runtime observe schema http tls LIBS fmt::fmt Boost::json)

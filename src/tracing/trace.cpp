@@ -9,6 +9,7 @@
 
 #include "base/text/text.h"
 #include "base/text/utf8.h"
+#include "schema/schema.h"
 
 namespace drumlin::tracing {
 namespace {
@@ -138,7 +139,13 @@ std::string encode_otlp(const Resource& resource, std::span<const TracePtr> trac
 
 std::string encode_steps(uint64_t node, const Trace& trace) {
   const std::vector<SpanRecord>& spans = trace.content.spans;
-  json::array steps;
+  schema::SlowRequest out{.node = node,
+                          .time_ms = to_ms(trace.began.time_since_epoch()),
+                          .duration_us = to_us(trace.took()),
+                          .name = as_text(trace.content.summary.name),
+                          .status = static_cast<size_t>(trace.status),
+                          .trace_id = trace_id_of(trace),
+                          .dropped_steps = trace.content.dropped};
   std::vector<uint32_t> depths(spans.size());
   std::vector<std::vector<uint32_t>> children(spans.size());
   for (auto i = static_cast<uint32_t>(spans.size()); --i > 0;)
@@ -150,28 +157,20 @@ std::string encode_steps(uint64_t node, const Trace& trace) {
     open.insert(open.end(), children[index].begin(), children[index].end());
     const SpanRecord& span = spans[index];
     depths[index] = depths[span.parent] + 1;
-    json::object step{{"name", span.name},
-                      {"depth", depths[index]},
-                      {"start_us", to_us(span.begin - spans.front().begin)},
-                      {"duration_us", to_us(span.end - span.begin)}};
-    for (const auto& [key, number] : span.numbers)
-      step[key.substr(key.find('.') + 1)] = number;
-    if (!span.error.empty()) step["error"] = as_text(span.error);
-    steps.push_back(std::move(step));
+    schema::RequestStep& step = out.steps.emplace_back(
+        schema::RequestStep{std::string(span.name), depths[index],
+                            to_us(span.begin - spans.front().begin), to_us(span.end - span.begin)});
+    for (const auto& [key, number] : span.numbers) {
+      if (key == "drumlin.shard") step.shard = number;
+      if (key == "drumlin.node") step.node = number;
+    }
+    step.error = as_text(span.error);
   }
-  json::object out{{"node", node},
-                   {"time_ms", to_ms(trace.began.time_since_epoch())},
-                   {"duration_us", to_us(trace.took())},
-                   {"name", as_text(trace.content.summary.name)},
-                   {"status", trace.status},
-                   {"trace_id", trace_id_of(trace)},
-                   {"dropped_steps", trace.content.dropped}};
-  json::object& attributes = out["attributes"].emplace_object();
+  json::object& attributes = out.attributes.emplace_object();
   for (const auto& [key, text] : trace.content.summary.texts) {
     if (!text.empty()) attributes[key] = as_text(text);
   }
-  out["steps"] = std::move(steps);
-  return json::serialize(out);
+  return json::serialize(to_json(out));
 }
 
 }  // namespace drumlin::tracing

@@ -163,7 +163,7 @@ TEST_F(BodyFilesTest, FewFilesStayOpenAndRemovedOnesAreClosed) {
     EXPECT_EQ(readable(1, 200), 199U);
     EXPECT_EQ(device("").memory.open_now, ReaderCache::kMaxFiles);
     for (uint64_t body = 1; body < 200; ++body)
-      ASSERT_TRUE(files->remove(id_of(body)).ok());
+      ASSERT_TRUE(files->remove(decide(id_of(body), Testimony::kUnneeded).proof.value()).ok());
     EXPECT_EQ(readable(1, 200), 0U);
     EXPECT_EQ(device("").memory.open_now, 0U);
   });

@@ -115,6 +115,8 @@ TEST(WireBytes, OfReplacementsAndRecoveries) {
       {true, {{NodeId(2), {7, false, {8, 9}}}}, {1, 4}, {4}},
       u8(1) + u32(1) + u64(2, 7) + u8(0) + u32(2) + u64(8, 9) + u32(2, 1, 4, 1, 4));
   expect_request(RetireDisks{NodeId(2), {8, 9}}, u64(2, 8, 9));
+  expect_request(FindPendingRegistry{}, "");
+  expect_answer<FindPendingRegistry>({true}, u8(1) + u8(1));
   expect_request(GetLostDiskBounds{}, "");
   expect_answer<GetLostDiskBounds>({true, {5, {{GroupId(1), Term(6)}}}},
                                    u8(1) + u64(5) + u32(1) + u64(1, 6));

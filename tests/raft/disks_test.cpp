@@ -122,6 +122,30 @@ TEST_F(RaftDisks, AnswersOfAnotherDiskCommitAndConfirmNothing) {
   EXPECT_EQ(first_.take_output().reads_ready.size(), 1U);
 }
 
+TEST_F(RaftDisks, AReplicaThatLacksTheDataOfAnEntryCommitsItButIsNoCompleteCopy) {
+  ASSERT_TRUE(is_elected_by(first_, named_));
+  const auto let_time_pass = [&] {
+    for (int tick = 0; tick < 200; ++tick) {
+      first_.tick();
+      let_talk(first_, named_);
+    }
+  };
+  const LogIndex proposed = first_.propose(Blob()).value().index;
+  named_.set_lacks_from(proposed);
+  let_time_pass();
+  EXPECT_EQ(first_.commit(), proposed);
+  EXPECT_FALSE(first_.is_complete(kSecondNode));
+  EXPECT_EQ(first_.copies(), 1U);
+
+  named_.set_lacks_from(proposed + 1);  // of an entry that is not committed
+  let_time_pass();
+  EXPECT_TRUE(first_.is_complete(kSecondNode));
+  EXPECT_EQ(first_.copies(), 2U);
+
+  first_.set_lacks_from(proposed);
+  EXPECT_EQ(first_.copies(), 1U);
+}
+
 TEST_F(RaftDisks, OnlyTheNamedDiskConfirmsItsOwnRead) {
   ASSERT_TRUE(is_elected_by(first_, named_));
   EXPECT_EQ(first_.read_index_with(kSecondNode, first_.term(), kNamedDisk), first_.commit());

@@ -1,6 +1,5 @@
 #include "api/access/reach.h"
 
-#include <boost/json.hpp>
 #include <memory>
 #include <utility>
 
@@ -56,7 +55,7 @@ Result<Response> show_reach(const AdminCall& request) {
   query.now = services.authenticator.now();
   query.sees_all_tenants = TenantScope(request).has_all();
   query.has_providers = services.authenticator.providers() != nullptr;
-  services.runtime.offload([job] { job->answer = json_response(report_reach(job->query)); });
+  services.runtime.offload([job] { job->answer = respond_with(report_reach(job->query)); });
   return std::move(job->answer);
 }
 
@@ -92,7 +91,7 @@ Result<std::set<std::string>> public_buckets(const AdminCall& request, const aut
 Result<Response> list_public_buckets(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto names,
                  public_buckets(request, request.access, request.parameter("prefix").value_or("")));
-  return json_response({{"buckets", boost::json::value_from(names)}});
+  return respond_with(schema::PublicBuckets{{names.begin(), names.end()}});
 }
 
 }  // namespace drumlin::api

@@ -1,7 +1,6 @@
 #include "api/access/reach_report.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <set>
 #include <utility>
 
@@ -11,14 +10,11 @@
 #include "auth/reach/reach.h"
 #include "base/search.h"
 #include "base/tenant.h"
-#include "base/text/utc.h"
 #include "shard/buckets/namespaces.h"
 #include "store/access_settings.h"
 
 namespace drumlin::api {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::string_view kGroupCursor = "group:";
 constexpr std::string_view kUserCursor = "user:";
@@ -100,35 +96,30 @@ class PolicyOrigins {
   std::vector<PolicyOrigin> all_;
 };
 
-json::object reach_scope_json(const auth::ReachScope& scope) {
-  json::object out{{"actions", json::value_from(scope.action_names())},
-                   {"can", json::value_from(auth::kinds_of_access(scope.actions))},
-                   {"conditional", scope.conditional}};
-  if (scope.keys) out["keys"] = scope.keys->text();
-  json::array except;
+using schema::strings_of;
+
+schema::AccessScope describe_scope(const auth::ReachScope& scope) {
+  schema::AccessScope out{.actions = strings_of(scope.action_names()),
+                          .can = strings_of(auth::kinds_of_access(scope.actions)),
+                          .conditional = scope.conditional};
+  if (scope.keys) out.keys = scope.keys->text();
   for (const auth::KeyPattern& each : scope.except)
-    except.emplace_back(each.text());
-  if (!except.empty()) out["except"] = std::move(except);
+    out.except.emplace_back(each.text());
   return out;
 }
 
-void add_statement_json(const std::vector<auth::StatementOutline>& outline, size_t index,
-                        json::object& out) {
-  out["statement"] = index + 1;
+void add_statement(const std::vector<auth::StatementOutline>& outline, size_t index,
+                   schema::AccessRule& out) {
+  out.statement = index + 1;
   if (index >= outline.size()) return;
-  if (!outline[index].sid.empty()) out["sid"] = outline[index].sid;
-  if (!outline[index].condition.empty()) out["condition"] = outline[index].condition;
+  out.sid = outline[index].sid;
+  out.condition = outline[index].condition;
 }
 
-json::array trust_json(std::string_view text) {
-  json::array out;
-  const auto outline = auth::outline_policy(text);
-  for (size_t i = 0; i < outline.size(); ++i) {
-    json::object statement{{"effect", outline[i].effect},
-                           {"principals", json::value_from(outline[i].principals)}};
-    add_statement_json(outline, i, statement);
-    out.push_back(std::move(statement));
-  }
+std::vector<schema::TrustStatement> describe_trust(std::string_view text) {
+  std::vector<schema::TrustStatement> out;
+  for (const auth::StatementOutline& each : auth::outline_policy(text))
+    out.push_back({each.effect, each.principals, out.size() + 1, each.sid, each.condition});
   return out;
 }
 
@@ -144,7 +135,7 @@ class ReachReport {
     tenant_ = tenant != nullptr ? std::string_view(tenant->name) : kDefaultTenant;
   }
 
-  json::object page() {
+  schema::AccessPage page() {
     const std::string_view after = query_.after;
     if (after.empty()) add_first();
     first_ = principals_.size();
@@ -154,26 +145,21 @@ class ReachReport {
       add_groups(after.empty() ? after : after.substr(kGroupCursor.size()));
       if (!is_cut_) add_users({});
     }
-    const std::string& name = query_.bucket.name;
-    json::object out;
-    if (shard::is_namespace(name)) {
-      out["namespace"] = shard::namespace_of_bucket(name);
-    } else {
-      out["bucket"] = name;
-    }
-    out["owner"] = owner_name(table_, query_.bucket.owner);
-    out["public"] = settings_.is_public();
+    schema::AccessPage out;
+    shard::name_bucket(query_.bucket.name, out);
+    out.owner = owner_name(table_, query_.bucket.owner);
+    out.public_ = settings_.is_public();
     if (const auth::BucketPolicy* const policy = settings_.rules().policy)
-      out["warnings"] = json::value_from(policy->warnings());
-    out["principals"] = std::move(principals_);
-    out["not_checked"] = not_checked();
-    out["next"] = is_cut_ ? json::value(cursor_) : json::value();
+      out.warnings = policy->warnings();
+    out.principals = std::move(principals_);
+    out.not_checked = not_checked();
+    if (is_cut_) out.next = cursor_;
     return out;
   }
 
  private:
-  json::array not_checked() const {
-    json::array out;
+  schema::Strings not_checked() const {
+    schema::Strings out;
     if (!shard::is_namespace(query_.bucket.name) &&
         settings_.rules().ownership != auth::Ownership::kEnforced) {
       out.emplace_back(
@@ -191,53 +177,53 @@ class ReachReport {
     return out;
   }
 
-  json::array rules_json(const std::vector<auth::ReachRule>& rules, const PolicyOrigins& origins) {
+  std::vector<schema::AccessRule> describe_rules(const std::vector<auth::ReachRule>& rules,
+                                                 const PolicyOrigins& origins) {
     using enum auth::ReachRule::Source;
-    json::array out;
+    std::vector<schema::AccessRule> out;
     const PolicyOrigin* outlined = nullptr;
     std::vector<auth::StatementOutline> outline;
     for (const auth::ReachRule& rule : rules) {
-      json::object item{{"source", rule.source == kRoot           ? "root"
-                                   : rule.source == kOwnership    ? "ownership"
-                                   : rule.source == kAcl          ? "acl"
-                                   : rule.source == kBucketPolicy ? "bucket_policy"
-                                                                  : "policy"}};
-      if (rule.source == kBucketPolicy) add_statement_json(bucket_policy_, rule.statement, item);
+      schema::AccessRule item{rule.source == kRoot           ? "root"
+                              : rule.source == kOwnership    ? "ownership"
+                              : rule.source == kAcl          ? "acl"
+                              : rule.source == kBucketPolicy ? "bucket_policy"
+                                                             : "policy"};
+      if (rule.source == kBucketPolicy) add_statement(bucket_policy_, rule.statement, item);
       if (const PolicyOrigin* const origin = rule.policy ? origins.find(*rule.policy) : nullptr) {
-        item["source"] = origin->source;
-        if (!origin->name.empty()) item["policy"] = origin->name;
-        if (!origin->groups.empty()) item["groups"] = groups_json(origin->groups);
-        if (origin->from_sign_in) item["from_sign_in"] = true;
+        item.source = origin->source;
+        item.policy = origin->name;
+        item.groups = shown_groups(origin->groups);
+        item.from_sign_in = origin->from_sign_in;
         if (std::exchange(outlined, origin) != origin) {
           outline = auth::outline_policy(origin->text);
           work_ += kWorkOfPolicyByte * origin->text.size();
         }
-        add_statement_json(outline, rule.statement, item);
+        add_statement(outline, rule.statement, item);
       }
-      json::array scopes;
       for (const auth::ReachScope& scope : rule.scopes) {
-        scopes.push_back(reach_scope_json(scope));
+        item.scopes.push_back(describe_scope(scope));
         work_ += kWorkOfUser * (1 + scope.except.size());
       }
-      item["scopes"] = std::move(scopes);
       out.push_back(std::move(item));
     }
     return out;
   }
 
-  json::object entry(std::string_view kind, std::string_view name, const auth::Reach& reach,
-                     const PolicyOrigins& origins) {
+  template <typename Entry = schema::AccessPrincipal>
+  Entry entry(std::string_view kind, std::string_view name, const auth::Reach& reach,
+              const PolicyOrigins& origins) {
     auth::PolicyActions actions;
     for (const auth::ReachRule& grant : reach.grants) {
       for (const auth::ReachScope& scope : grant.scopes)
         actions |= scope.actions;
     }
-    json::object out{{"kind", kind}, {"name", name}};
-    out["can"] = json::value_from(auth::kinds_of_access(actions));
-    out["grants"] = rules_json(reach.grants, origins);
-    out["denials"] = rules_json(reach.denials, origins);
-    out["limits"] = rules_json(reach.limits, origins);
-    out["approximate"] = reach.approximate;
+    Entry out{std::string(kind), std::string(name)};
+    out.can = strings_of(auth::kinds_of_access(actions));
+    out.grants = describe_rules(reach.grants, origins);
+    out.denials = describe_rules(reach.denials, origins);
+    out.limits = describe_rules(reach.limits, origins);
+    out.approximate = reach.approximate;
     return out;
   }
 
@@ -310,8 +296,9 @@ class ReachReport {
   }
 
   // Returns nullopt if the key can do just what its user can. `personal` is as that of a Reach.
-  std::optional<json::object> key_entry(const shard::UserRecord& user, const shard::AccessKey& key,
-                                        PolicyOrigins origins, bool& personal) {
+  std::optional<schema::AccessOfKey> key_entry(const shard::UserRecord& user,
+                                               const shard::AccessKey& key, PolicyOrigins origins,
+                                               bool& personal) {
     const shard::KeyDetails& details = key.details;
     const bool expired = key.has_expired(query_.now);
     const bool works = key.state == shard::UserState::kActive && !expired;
@@ -333,10 +320,10 @@ class ReachReport {
     if (details.claims) origins.add_claims(*details.claims);
     const auth::Reach reach = works ? reach_.of(who) : auth::Reach();
     personal = personal || reach.personal;
-    json::object out = entry("key", key.id, reach, origins);
-    out["key_name"] = details.name;
-    out["state"] = works ? "active" : expired ? "expired" : "disabled";
-    if (details.expires != WallTime()) out["expires"] = rfc3339(details.expires);
+    auto out = entry<schema::AccessOfKey>("key", key.id, reach, origins);
+    out.key_name = details.name;
+    out.state = works ? "active" : expired ? "expired" : "disabled";
+    out.expires = details.expires;
     return out;
   }
 
@@ -351,16 +338,16 @@ class ReachReport {
     PolicyOrigins origins(table_);
     origins.add_user(user);
     bool personal = reach.personal;
-    json::array keys;
+    std::vector<schema::AccessOfKey> keys;
     for (const shard::AccessKey& key : user.keys) {
       if (auto item = key_entry(user, key, origins, personal)) keys.push_back(std::move(*item));
     }
     if (!personal) return;
-    json::object out = entry(kind_of_user(user), user.name, reach, origins);
-    out["other_keys"] = user.keys.size() - keys.size();
-    out["keys"] = std::move(keys);
+    schema::AccessPrincipal out = entry(kind_of_user(user), user.name, reach, origins);
+    out.other_keys = user.keys.size() - keys.size();
+    out.keys = std::move(keys);
     if (user.identity == shard::kRoleIdentity)
-      out["trust"] = trust_json(trust_policy_of(table_, user));
+      out.trust = describe_trust(trust_policy_of(table_, user));
     principals_.push_back(std::move(out));
   }
 
@@ -370,7 +357,7 @@ class ReachReport {
   auth::BucketReach reach_;
   const std::vector<auth::StatementOutline> bucket_policy_;
   std::string_view tenant_;  // of the bucket
-  json::array principals_;
+  std::vector<schema::AccessPrincipal> principals_;
   size_t first_ = 0;    // how many of them come before the groups
   std::string cursor_;  // of the last record that was looked at
   bool is_cut_ = false;
@@ -383,7 +370,7 @@ bool is_reach_cursor(std::string_view text) {
   return text.empty() || text.starts_with(kGroupCursor) || text.starts_with(kUserCursor);
 }
 
-json::object report_reach(const ReachQuery& query) {
+schema::AccessPage report_reach(const ReachQuery& query) {
   return ReachReport(query).page();
 }
 

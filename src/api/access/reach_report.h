@@ -4,11 +4,11 @@
 // follow by name, and then users and roles. A user who can do only what every user can is left out.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <cstddef>
 #include <string>
 #include <string_view>
 
+#include "schema/schema.h"
 #include "store/users.h"
 
 namespace drumlin::api {
@@ -28,6 +28,6 @@ struct ReachQuery {
 bool is_reach_cursor(std::string_view text);
 
 // A page also ends when it has taken much work, so one with a "next" may be short or empty.
-boost::json::object report_reach(const ReachQuery& query);
+schema::AccessPage report_reach(const ReachQuery& query);
 
 }  // namespace drumlin::api

@@ -1,6 +1,5 @@
 #include "api/access/rights.h"
 
-#include <boost/json.hpp>
 #include <memory>
 #include <utility>
 
@@ -28,20 +27,19 @@ Result<auth::Offers> offers_of(const AdminCall& call, const std::string& bucket,
 }
 
 Result<Response> show_rights_without_bucket(const AdminCall& call, const auth::OfferQuery& query) {
-  boost::json::array actions;
+  schema::Rights out{.buckets = schema::Strings()};
   for (const auth::Action action : {auth::Action("s3:CreateBucket"), {"kv:CreateNamespace"}}) {
-    if (auth::may_on_some_bucket(query.who, action)) actions.emplace_back(action.name());
+    if (auth::may_on_some_bucket(query.who, action)) out.actions.emplace_back(action.name());
   }
-  boost::json::array buckets;
   for (const std::string& name : auth::buckets_named_for(query)) {
     if (shard::is_namespace(name)) continue;
     const auto offers = offers_of(call, name, query);
     if (offers.is(Code::kNotFound)) continue;
     DRUMLIN_TRY(offers.status());
     if (!offers->prefixes.empty() || contains(offers->actions, std::string_view("s3:ListBucket")))
-      buckets.emplace_back(name);
+      out.buckets->push_back(name);
   }
-  return json_response({{"actions", std::move(actions)}, {"buckets", std::move(buckets)}});
+  return respond_with(out);
 }
 
 }  // namespace
@@ -68,20 +66,19 @@ Result<Response> show_rights(const AdminCall& call) {
   if (offers.is(Code::kNotFound))
     return Status(Code::kNotFound, "there is no such bucket or namespace");
   DRUMLIN_TRY(offers.status());
-  boost::json::object out{{"actions", boost::json::value_from(offers->actions)},
-                          {"actions_below", boost::json::value_from(offers->actions_below)},
-                          {"prefixes", boost::json::value_from(offers->prefixes)}};
+  schema::Rights out{{offers->actions.begin(), offers->actions.end()}};
+  out.actions_below.emplace(offers->actions_below.begin(), offers->actions_below.end());
+  out.prefixes.emplace(offers->prefixes.begin(), offers->prefixes.end());
   if (bucket && contains(offers->actions, std::string_view("s3:PutBucketNotification"))) {
-    std::vector<std::string> receivers = call.services.settings.webhooks;
+    out.webhooks = call.services.settings.webhooks;
     DRUMLIN_ASSIGN(const auto usable, call.ask(store::ListUsableRemotes{*bucket}));
     for (const store::RemoteState& each : usable.each) {
-      if (each.remote.is_broker()) receivers.push_back(each.remote.name);
+      if (each.remote.is_broker()) out.webhooks->push_back(each.remote.name);
     }
-    out["webhooks"] = boost::json::value_from(receivers);
   }
   if (bucket && contains(offers->actions, std::string_view("s3:GetEncryptionConfiguration")))
-    out["encrypts_by_default"] = call.services.settings.encrypts;
-  return json_response(out);
+    out.encrypts_by_default = call.services.settings.encrypts;
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

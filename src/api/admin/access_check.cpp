@@ -113,7 +113,7 @@ Result<Response> check_access(const AdminCall& request) {
                   ? ". No sign-in with groups or policies is on record, so a token's do not count"
                   : ". The groups and policies of the user's last sign-in count";
   }
-  return json_response({{"allowed", may.ok()}, {"reason", reason}});
+  return respond_with(schema::AccessDecision{may.ok(), reason});
 }
 
 }  // namespace drumlin::api

@@ -1,7 +1,6 @@
 #include "api/admin/buckets.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <optional>
 
 #include "api/access/reach.h"
@@ -9,12 +8,9 @@
 #include "auth/principal.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "base/text/utc.h"
 
 namespace drumlin::api {
 namespace {
-
-namespace json = boost::json;
 
 constexpr size_t kMaxBuckets = 1000;
 
@@ -58,21 +54,14 @@ Result<Response> list_buckets(const AdminCall& request) {
   for (const store::BucketUsage& each : usage->buckets)
     records.push_back(each.bucket);
   const std::set<std::string> open = public_among(request.services.runtime, std::move(records));
-  json::array buckets;
+  schema::BucketPage out{{}, usage->truncated, usage->counted};
   for (const store::BucketUsage& each : usage->buckets) {
-    const uint64_t owner = each.bucket.owner;
-    buckets.push_back(json::object{{"name", each.bucket.name},
-                                   {"owner", owner_name(**users, owner)},
-                                   {"owner_id", auth::canonical_user_id(owner, root_key)},
-                                   {"created", rfc3339(each.bucket.created)},
-                                   {"partitions", each.bucket.partitions},
-                                   {"objects", each.objects},
-                                   {"bytes", each.bytes},
-                                   {"public", open.contains(each.bucket.name)}});
+    const shard::BucketRecord& bucket = each.bucket;
+    out.buckets.push_back({bucket.name, std::string(owner_name(**users, bucket.owner)),
+                           auth::canonical_user_id(bucket.owner, root_key), bucket.partitions,
+                           open.contains(bucket.name), bucket.created, each.objects, each.bytes});
   }
-  return json_response({{"buckets", std::move(buckets)},
-                        {"truncated", usage->truncated},
-                        {"counted", usage->counted}});
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

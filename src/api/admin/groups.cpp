@@ -1,7 +1,6 @@
 // The routes of groups.
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
 #include <utility>
 
 #include "api/admin/tenant_scope.h"
@@ -10,12 +9,9 @@
 #include "api/admin/users_json.h"
 #include "api/answers.h"
 #include "base/text/group_name.h"
-#include "base/text/utc.h"
 
 namespace drumlin::api {
 namespace {
-
-namespace json = boost::json;
 
 struct GroupMembers {
   explicit GroupMembers(const store::UserTable& table)
@@ -29,15 +25,15 @@ struct GroupMembers {
   Holders signed_in;
 };
 
-json::object group_json(const store::UserTable& table, const shard::GroupRecord& group,
-                        GroupMembers& members) {
-  return {{"name", shown_group(group.name)},
-          {"state", group.disabled ? "disabled" : "active"},
-          {"created", rfc3339(group.created)},
-          {"members", std::move(members.added[group.name])},
-          {"signed_in_members", std::move(members.signed_in[group.name])},
-          {"policies", json::value_from(group.policies)},
-          {"inline_policies", inline_policies_json(table, shard::EntityKind::kGroup, group.name)}};
+schema::Group describe_group(const store::UserTable& table, const shard::GroupRecord& group,
+                             GroupMembers& members) {
+  return {.name = shown_group(group.name),
+          .state = group.disabled ? "disabled" : "active",
+          .created = group.created,
+          .members = std::move(members.added[group.name]),
+          .signed_in_members = std::move(members.signed_in[group.name]),
+          .inline_policies = describe_inline_policies(table, shard::EntityKind::kGroup, group.name),
+          .policies = group.policies};
 }
 
 // Explains two refusals that the shard would give without their remedy.
@@ -86,18 +82,18 @@ Result<Response> show_group(const AdminCall& request) {
   const shard::GroupRecord* const group = table->group(name);
   if (group == nullptr) return Status(Code::kNotFound, "no group \"" + shown_group(name) + "\"");
   GroupMembers members(*table);
-  return json_response(group_json(*table, *group, members));
+  return respond_with(describe_group(*table, *group, members));
 }
 
 Result<Response> list_groups(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto table, request.users_now());
   const TenantScope scope(request);
-  json::array groups;
+  schema::GroupList out;
   GroupMembers members(*table);
   for (const shard::GroupRecord& group : table->groups()) {
-    if (scope.has(group.name)) groups.push_back(group_json(*table, group, members));
+    if (scope.has(group.name)) out.groups.push_back(describe_group(*table, group, members));
   }
-  return json_response({{"groups", std::move(groups)}});
+  return respond_with(out);
 }
 
 Result<Response> create_group(const AdminCall& request) {

@@ -77,8 +77,8 @@ KeyManager manager_for(const AdminCall& request, store::UserTablePtr table) {
                      request.deadline()});
 }
 
-json::value time_or_null(std::optional<WallTime> time) {
-  return time && *time != WallTime() ? json::value(rfc3339(*time)) : json::value();
+std::optional<WallTime> time_or_null(std::optional<WallTime> time) {
+  return time == WallTime() ? std::nullopt : time;
 }
 
 // What the body does not name is random. The shard checks letters and lengths.
@@ -116,27 +116,22 @@ Result<Response> change_key(const AdminCall& request, std::string_view what, con
   return with_warnings(no_content(), policy);
 }
 
-void add_details(const shard::KeyDetails& details, json::object& out) {
-  out["name"] = details.name;
-  out["description"] = details.description;
-  out["expires"] = time_or_null(details.expires);
-  out["policy"] = details.policy.empty() ? json::value() : json::value(details.policy);
-  if (!details.given_policy.empty()) out["given_policy"] = details.given_policy;
-  out["inherited_policies"] = json::value_from(details.inherited);
-}
-
 }  // namespace
 
-json::object key_json(const identity::ShownKey& shown, WallTime now) {
+schema::AccessKey describe_key(const identity::ShownKey& shown, WallTime now) {
   const shard::AccessKey& key = *shown.key;
-  json::object out{{"access_key", key.id},
-                   {"user", shown.user->name},
-                   {"state", key.state == shard::UserState::kActive ? "active" : "disabled"},
-                   {"expired", key.has_expired(now)},
-                   {"created", rfc3339(key.created)}};
-  out["last_used"] = time_or_null(shown.last_used);
-  add_details(key.details, out);
-  return out;
+  return {.access_key = key.id,
+          .user = shown.user->name,
+          .state = key.state == shard::UserState::kActive ? "active" : "disabled",
+          .expired = key.has_expired(now),
+          .created = key.created,
+          .last_used = std::make_optional(time_or_null(shown.last_used)),
+          .name = key.details.name,
+          .description = key.details.description,
+          .expires = time_or_null(key.details.expires),
+          .policy = key.details.policy.empty() ? std::nullopt : std::optional(key.details.policy),
+          .given_policy = key.details.given_policy,
+          .inherited_policies = key.details.inherited};
 }
 
 Result<Response> list_access_keys(const AdminCall& request) {
@@ -145,10 +140,10 @@ Result<Response> list_access_keys(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto user, given ? TenantScope(request).resolve(*given) : std::string());
   DRUMLIN_ASSIGN(const auto table, request.users_now());
   DRUMLIN_ASSIGN(const auto keys, manager_for(request, table).list(user));
-  json::array out;
+  schema::AccessKeyList out;
   for (const identity::ShownKey& key : keys)
-    out.push_back(key_json(key, request.services.authenticator.now()));
-  return json_response({{"keys", std::move(out)}});
+    out.keys.push_back(describe_key(key, request.services.authenticator.now()));
+  return respond_with(out);
 }
 
 Result<Response> create_key(const AdminCall& request) {
@@ -160,14 +155,12 @@ Result<Response> create_key(const AdminCall& request) {
   request.services.observer.log.info("users", "key created",
                                      {{"of", key->user}, {"access_key", key->access_key}});
   request.note.keys = {key->access_key};
-  json::object out{{"user", key->user},
-                   {"access_key", key->access_key},
-                   {"secret_key", key->secret},
-                   {"state", "active"}};
   // Without the policies, which could exceed what is kept for a retry.
-  out["expires"] = time_or_null(key->details.expires);
-  out["limited"] = !key->details.policy.empty() || !key->details.inherited.empty();
-  return with_warnings(json_response(out, 201), key->details.policy);
+  const bool limited = !key->details.policy.empty() || !key->details.inherited.empty();
+  const schema::NewAccessKey out{key->user,   key->access_key,
+                                 key->secret, time_or_null(key->details.expires),
+                                 limited,     "active"};
+  return with_warnings(respond_with(out, 201), key->details.policy);
 }
 
 Result<Response> update_key(const AdminCall& request) {
@@ -201,7 +194,7 @@ Result<Response> check_key(const AdminCall& request) {
   if (!found || !TenantScope(request).has(found->user->name))
     return Status(Code::kNotFound, "no access key \"" + key + "\"");
   const bool matches = constant_time_equal(found->key->secret, given.at("secret_key").get_string());
-  return json_response({{"matches", matches}});
+  return respond_with(schema::SecretMatch{matches});
 }
 
 Result<Response> set_key_state(const AdminCall& request, shard::UserState state) {

@@ -11,15 +11,13 @@
 // After a 500 OutcomeUnknown, look: there may be a key whose secret was lost with the answer.
 #pragma once
 
-#include <boost/json/object.hpp>
-
 #include "api/admin/call.h"
 #include "identity/key_manager.h"
 
 namespace drumlin::api {
 
 // Without the secret.
-boost::json::object key_json(const identity::ShownKey& shown, WallTime now);
+schema::AccessKey describe_key(const identity::ShownKey& shown, WallTime now);
 
 // Each may yield.
 Result<Response> list_access_keys(const AdminCall& request);

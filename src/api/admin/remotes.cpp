@@ -97,56 +97,44 @@ json::object remote_settings_json(Remote remote) {
 }
 
 // Has only what was tried.
-json::object abilities_json(const shard::Abilities& abilities) {
+std::optional<schema::RemoteAbilities> describe_abilities(const shard::Abilities& abilities) {
   using Answer = shard::Abilities::Answer;
   constexpr std::array kVersions = {"", "none", "kept", "ids_only"};
-  json::object out{{"region", abilities.region}, {"virtual_hosts", abilities.virtual_hosts}};
-  for (const auto& [name, answer] :
-       {std::pair("writes", abilities.writes), std::pair("tags", abilities.tags),
-        std::pair("verifies_md5", abilities.verifies_md5)}) {
-    if (answer != Answer::kNotTried) out[name] = answer == Answer::kYes;
-  }
-  if (abilities.versions != shard::Abilities::Versions::kUnknown)
-    out["versions"] = kVersions.at(static_cast<size_t>(abilities.versions));
-  return out;
+  if (abilities.region.empty()) return std::nullopt;
+  const auto if_tried = [](Answer answer) {
+    return answer == Answer::kNotTried ? std::nullopt : std::optional(answer == Answer::kYes);
+  };
+  return schema::RemoteAbilities{abilities.region,
+                                 abilities.virtual_hosts,
+                                 if_tried(abilities.writes),
+                                 if_tried(abilities.tags),
+                                 if_tried(abilities.verifies_md5),
+                                 kVersions.at(static_cast<size_t>(abilities.versions))};
 }
 
-json::object sender_json(const store::RemoteState::Sender& sender) {
-  const store::ConsumerState& state = sender.consumer;
-  return {{"bucket", sender.bucket},
-          {"backlog", state.lag},
-          {"failed", state.failed},
-          {"scanning", state.scanning > 0}};
-}
-
-json::object remote_json(const store::RemoteState& state) {
+schema::Remote describe_remote(const store::RemoteState& state) {
   const Remote& remote = state.remote;
-  const char* word = state.error.empty() ? "ok" : "failing";
-  if (remote.paused) word = "paused";
-  if (remote.removed) word = "removed";
-  if (!state.exists) word = "missing";
-  json::object out{{"name", remote.name},
-                   {"state", word},
-                   {"backlog", state.backlog},
-                   {"backlog_s", to_seconds(state.age)},
-                   {"failed", state.failed}};
-  if (state.exists) out["settings"] = remote_settings_json(remote);
-  if (!remote.abilities.region.empty()) out["abilities"] = abilities_json(remote.abilities);
-  if (!state.error.empty()) {
-    out["error"] = observe::json_safe(state.error);
-    out["remedy"] = state.remedy;
-  }
+  schema::Remote out{.name = remote.name,
+                     .state = state.error.empty() ? "ok" : "failing",
+                     .abilities = describe_abilities(remote.abilities),
+                     .backlog = state.backlog,
+                     .backlog_s = to_seconds(state.age),
+                     .failed = state.failed,
+                     .error = state.error};
+  if (remote.paused) out.state = "paused";
+  if (remote.removed) out.state = "removed";
+  if (!state.exists) out.state = "missing";
+  if (state.exists) out.settings = remote_settings_json(remote);
+  if (!state.error.empty()) out.remedy = state.remedy;
   if (remote.kind == Remote::Kind::kTier) {
-    out["tier"] = json::object{{"bodies", state.usage.bodies},
-                               {"bytes", state.usage.bytes},
-                               {"backlog_bytes", state.usage.waiting_bytes},
-                               {"to_delete", state.usage.retired}};
+    out.tier = {state.usage.bodies, state.usage.bytes, state.usage.waiting_bytes,
+                state.usage.retired};
     return out;
   }
-  json::array senders;
-  for (const store::RemoteState::Sender& sender : state.senders)
-    senders.push_back(sender_json(sender));
-  out["buckets"] = std::move(senders);
+  out.buckets.emplace();
+  for (const store::RemoteState::Sender& each : state.senders)
+    out.buckets->push_back(
+        {each.bucket, each.consumer.lag, each.consumer.failed, each.consumer.scanning > 0});
   return out;
 }
 
@@ -158,38 +146,32 @@ Result<Response> answer_change(const AdminCall& call, store::ChangeRemote reques
   DRUMLIN_TRY(call.translate(done.status(), {{Code::kAlreadyExists, 409, "AlreadyExists"},
                                              {Code::kFailedPrecondition, checks ? 400 : 409,
                                               checks ? "RemoteNotUsable" : "InUse"}}));
-  json::object out{{"name", done->remote.name},
-                   {"outcome", kOutcomes.at(static_cast<size_t>(done->outcome))}};
-  if (!done->remote.abilities.region.empty())
-    out["abilities"] = abilities_json(done->remote.abilities);
-  json::array warnings;
-  for (const std::string& each : done->warnings)
-    warnings.emplace_back(observe::json_safe(each));
-  if (!warnings.empty()) out["warnings"] = std::move(warnings);
-  return json_response(out);
+  return respond_with(
+      schema::RemoteChange{done->remote.name, describe_abilities(done->remote.abilities),
+                           done->warnings, kOutcomes.at(static_cast<size_t>(done->outcome))});
 }
 
 }  // namespace
 
-json::array remotes_json(const store::RemoteListing& listing) {
-  json::array out;
+std::vector<schema::Remote> describe_remotes(const store::RemoteListing& listing) {
+  std::vector<schema::Remote> out;
   for (const store::RemoteState& state : listing.each)
-    out.push_back(remote_json(state));
+    out.push_back(describe_remote(state));
   return out;
 }
 
 Result<Response> list_remotes(const AdminCall& call) {
   DRUMLIN_ASSIGN(const auto listing, call.ask(store::ListRemotes{true}));
-  return json_response({{"remotes", remotes_json(listing)}, {"complete", listing.complete}});
+  return respond_with(schema::RemoteList{describe_remotes(listing), listing.complete});
 }
 
 Result<Response> show_remote(const AdminCall& call) {
   DRUMLIN_ASSIGN(const auto listing, call.ask(store::ListRemotes{true}));
   for (const store::RemoteState& state : listing.each) {
     if (state.remote.name != call.names[0]) continue;
-    json::object out = remote_json(state);
-    out["complete"] = listing.complete;
-    return json_response(out);
+    schema::Remote out = describe_remote(state);
+    out.complete = listing.complete;
+    return respond_with(out);
   }
   return Status(Code::kNotFound, "there is no remote of that name");
 }

@@ -1,8 +1,6 @@
 // The routes of remotes. docs/REMOTES.md is the manual. Every route may yield.
 #pragma once
 
-#include <boost/json/array.hpp>
-
 #include "api/admin/call.h"
 #include "store/remotes.h"
 
@@ -15,6 +13,6 @@ Result<Response> put_remote(const AdminCall& call);
 Result<Response> change_remote(const AdminCall& call, store::ChangeRemote::Task task);
 
 // As in the answer of GET /v1/remotes.
-boost::json::array remotes_json(const store::RemoteListing& listing);
+std::vector<schema::Remote> describe_remotes(const store::RemoteListing& listing);
 
 }  // namespace drumlin::api

@@ -1,7 +1,6 @@
 #include "api/admin/tenants.h"
 
 #include <array>
-#include <boost/json.hpp>
 
 #include "api/access/reach.h"
 #include "api/admin/tenant_scope.h"
@@ -9,7 +8,6 @@
 #include "api/answers.h"
 #include "base/search.h"
 #include "base/text/text.h"
-#include "base/text/utc.h"
 #include "shard/buckets/kept_quotas.h"
 #include "shard/buckets/metadata_size.h"
 #include "shard/buckets/namespaces.h"
@@ -115,45 +113,42 @@ Status change_holder_quota(const AdminCall& call, const std::string& name, bool 
   return call.ask(store::ChangeUsers{shard::SetQuota{name, of_tenant, quota}}).status();
 }
 
-boost::json::object quota_json(const Quota& quota) {
-  boost::json::object out;
-  for (const LimitField& each : kLimitFields) {
-    if (quota.*each.field != Quota::kNone) out[each.name] = quota.*each.field;
-  }
-  return out;
+schema::Quota describe_quota(const Quota& quota) {
+  const auto if_set = [](uint64_t limit) {
+    return limit == Quota::kNone ? std::nullopt : std::optional(limit);
+  };
+  return {if_set(quota.bytes), if_set(quota.objects), if_set(quota.requests_per_s),
+          if_set(quota.bytes_per_s)};
 }
 
-Result<boost::json::array> kept_quotas_json(const AdminCall& call) {
+Status add_kept_quotas(const AdminCall& call, schema::UsageReport& out) {
   DRUMLIN_ASSIGN(const store::UserTablePtr table, call.users_now());
-  boost::json::array out;
   for (const shard::EntityRecord* const kept : kept_quotas(call, *table)) {
     for (const shard::EntityItem& each : kept->items) {
       const bool is_namespace = shard::is_namespace(each.name);
-      out.push_back(boost::json::object{
-          {"kind", is_namespace ? "namespace" : "bucket"},
-          {"name", is_namespace ? shard::namespace_of_bucket(each.name) : each.name},
-          {"tenant", tenant_of_name(kept->name)},
-          {"deleted", rfc3339(each.date)},
-          {"quota", quota_json(shard::quota_in(each.value))}});
+      out.kept_quotas.push_back(
+          {is_namespace ? "namespace" : "bucket",
+           is_namespace ? std::string(shard::namespace_of_bucket(each.name)) : each.name,
+           std::string(tenant_of_name(kept->name)), each.date,
+           describe_quota(shard::quota_in(each.value))});
     }
   }
-  return out;
+  return {};
 }
 
 template <typename Wanted>
-boost::json::array rows_json(const std::vector<store::UsageReport::Row>& rows,
-                             const Wanted& wanted) {
-  boost::json::array out;
+std::vector<schema::Usage> describe_usage(const std::vector<store::UsageReport::Row>& rows,
+                                          const Wanted& wanted) {
+  std::vector<schema::Usage> out;
   for (const store::UsageReport::Row& row : rows) {
     if (!wanted(row.name)) continue;
-    boost::json::object item{{"name", row.name},
-                             {"bytes", row.bytes},
-                             {"objects", row.objects},
-                             {"quota", quota_json(row.quota)}};
-    if (const uint64_t charged = shard::charged_metadata(row.metadata); charged > 0)
-      item["metadata_bytes"] = charged;
-    if (!row.owner.empty()) item["owner"] = row.owner;
-    out.push_back(std::move(item));
+    out.push_back({row.name,
+                   row.owner,
+                   {},
+                   row.bytes,
+                   shard::charged_metadata(row.metadata),
+                   row.objects,
+                   describe_quota(row.quota)});
   }
   return out;
 }
@@ -162,10 +157,10 @@ boost::json::array rows_json(const std::vector<store::UsageReport::Row>& rows,
 
 Result<Response> list_tenants(const AdminCall& call) {
   DRUMLIN_ASSIGN(const auto table, call.users_now());
-  boost::json::array out;
+  schema::TenantList out;
   for (const shard::TenantRecord& each : table->tenants())
-    out.push_back(boost::json::object{{"name", each.name}, {"created", rfc3339(each.created)}});
-  return json_response({{"tenants", std::move(out)}});
+    out.tenants.push_back({each.name, each.created});
+  return respond_with(out);
 }
 
 Result<Response> create_tenant(const AdminCall& call) {
@@ -238,19 +233,16 @@ Result<Response> get_usage(const AdminCall& call) {
     return administers.ok() ? scope.has(name) : name == who.name;
   };
   const auto all = [](std::string_view /*name*/) { return true; };
-  boost::json::array buckets = rows_json(report.buckets, all);
-  for (boost::json::value& row : buckets)
-    row.as_object()["public"] = open.contains(std::string(row.at("name").as_string()));
-  boost::json::object out{{"tenants", rows_json(report.tenants, tenants)},
-                          {"users", rows_json(report.users, users)},
-                          {"buckets", std::move(buckets)},
-                          {"namespaces", rows_json(report.namespaces, all)},
-                          {"counted", report.counted}};
-  if (administers.ok()) {
-    DRUMLIN_ASSIGN(auto kept, kept_quotas_json(call));
-    if (!kept.empty()) out["kept_quotas"] = std::move(kept);
-  }
-  return json_response(out);
+  schema::UsageReport out{describe_usage(report.tenants, tenants),
+                          describe_usage(report.users, users),
+                          describe_usage(report.buckets, all),
+                          describe_usage(report.namespaces, all),
+                          {},
+                          report.counted};
+  for (schema::Usage& bucket : out.buckets)
+    bucket.public_ = open.contains(bucket.name);
+  if (administers.ok()) DRUMLIN_TRY(add_kept_quotas(call, out));
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

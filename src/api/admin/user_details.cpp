@@ -1,7 +1,5 @@
 #include "api/admin/user_details.h"
 
-#include <boost/json.hpp>
-
 namespace drumlin::api {
 
 std::string_view kind_of_user(const shard::UserRecord& user) {
@@ -31,14 +29,12 @@ std::vector<InlinePolicy> inline_policies_of(const store::UserTable& table, shar
   return out;
 }
 
-boost::json::array inline_policies_json(const store::UserTable& table, shard::EntityKind kind,
-                                        std::string_view holder) {
-  boost::json::array out;
+std::vector<schema::InlinePolicy> describe_inline_policies(const store::UserTable& table,
+                                                           shard::EntityKind kind,
+                                                           std::string_view holder) {
+  std::vector<schema::InlinePolicy> out;
   for (const InlinePolicy& each : inline_policies_of(table, kind, holder))
-    out.push_back(
-        boost::json::object{{"name", each.name},
-                            {"policy", each.text},
-                            {"warnings", boost::json::value_from(each.parsed->warnings())}});
+    out.push_back({std::string(each.name), std::string(each.text), each.parsed->warnings()});
   return out;
 }
 

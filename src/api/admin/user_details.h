@@ -1,13 +1,13 @@
 // What the table says about users, roles and groups beyond their own records. Internal to the room.
 #pragma once
 
-#include <boost/json/array.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/tenant.h"
 #include "base/text/group_name.h"
+#include "schema/schema.h"
 #include "store/users.h"
 
 namespace drumlin::api {
@@ -25,13 +25,14 @@ struct InlinePolicy {
 };
 std::vector<InlinePolicy> inline_policies_of(const store::UserTable& table, shard::EntityKind kind,
                                              std::string_view holder);
-boost::json::array inline_policies_json(const store::UserTable& table, shard::EntityKind kind,
-                                        std::string_view holder);
+std::vector<schema::InlinePolicy> describe_inline_policies(const store::UserTable& table,
+                                                           shard::EntityKind kind,
+                                                           std::string_view holder);
 
 // Stored names of groups, as the API shows them.
 template <typename Names>
-boost::json::array groups_json(const Names& stored) {
-  boost::json::array out;
+schema::Strings shown_groups(const Names& stored) {
+  schema::Strings out;
   for (const auto& name : stored)
     out.emplace_back(shown_group(name));
   return out;

@@ -1,6 +1,5 @@
 #include "api/admin/users.h"
 
-#include <boost/json.hpp>
 #include <optional>
 #include <span>
 #include <utility>
@@ -12,48 +11,41 @@
 #include "api/answers.h"
 #include "auth/principal.h"
 #include "base/text/text.h"
-#include "base/text/utc.h"
 
 namespace drumlin::api {
 namespace {
 
-namespace json = boost::json;
-
 constexpr uint64_t kMaxUsersOfPage = 1000;
 
-json::object user_json(const AdminCall& request, const store::UserTable& table,
-                       const shard::UserRecord& user,
-                       std::span<const identity::ShownKey> shown_keys, bool with_uses) {
-  json::array keys;
+schema::User describe_user(const AdminCall& request, const store::UserTable& table,
+                           const shard::UserRecord& user,
+                           std::span<const identity::ShownKey> shown_keys, bool with_uses) {
+  schema::User out{
+      .name = user.name,
+      .state = user.state == shard::UserState::kActive ? "active" : "disabled",
+      .tenant = std::string(tenant_of_name(user.name)),
+      .owner_id = auth::canonical_user_id(user.id, request.services.settings.root.access_key),
+      .kind = std::string(kind_of_user(user)),
+      .needs_policy = table.settings().strict || !user.identity.empty(),
+      .inline_policies = describe_inline_policies(table, shard::EntityKind::kUser, user.name),
+      .created = user.created,
+      .policies = user.policies,
+      .groups = shown_groups(user.groups)};
   for (const identity::ShownKey& key : shown_keys) {
-    json::object shown = key_json(key, request.services.authenticator.now());
-    if (!with_uses) shown.erase("last_used");
-    keys.push_back(std::move(shown));
+    out.keys.push_back(describe_key(key, request.services.authenticator.now()));
+    if (!with_uses) out.keys.back().last_used.reset();
   }
-  json::object out{
-      {"name", user.name},
-      {"owner_id", auth::canonical_user_id(user.id, request.services.settings.root.access_key)},
-      {"state", user.state == shard::UserState::kActive ? "active" : "disabled"},
-      {"created", rfc3339(user.created)},
-      {"keys", std::move(keys)},
-      {"policies", json::value_from(user.policies)},
-      {"groups", groups_json(user.groups)},
-      {"tenant", tenant_of_name(user.name)},
-      {"identity", user.identity.empty() ? json::value() : json::value(user.identity)},
-      {"kind", kind_of_user(user)},
-      {"needs_policy", table.settings().strict || !user.identity.empty()},
-      {"inline_policies", inline_policies_json(table, shard::EntityKind::kUser, user.name)}};
-  if (user.last_sign_in != shard::Claims()) {
-    out["last_sign_in"] = json::object{{"groups", groups_json(user.last_sign_in.groups)},
-                                       {"policies", json::value_from(user.last_sign_in.policies)}};
-  }
-  if (user.identity == shard::kRoleIdentity) out["trust_policy"] = trust_policy_of(table, user);
+  if (!user.identity.empty()) out.identity = user.identity;
+  if (user.last_sign_in != shard::Claims())
+    out.last_sign_in = {shown_groups(user.last_sign_in.groups), user.last_sign_in.policies};
+  if (user.identity == shard::kRoleIdentity) out.trust_policy = trust_policy_of(table, user);
   return out;
 }
 
 // `with_uses`: the last use of each key, which costs a read of its own. Yields.
-Result<json::array> users_json(const AdminCall& request, const store::UserTable& table,
-                               const std::vector<const shard::UserRecord*>& users, bool with_uses) {
+Result<schema::UserList> describe_users(const AdminCall& request, const store::UserTable& table,
+                                        const std::vector<const shard::UserRecord*>& users,
+                                        bool with_uses) {
   std::vector<identity::ShownKey> keys;
   for (const shard::UserRecord* const user : users) {
     for (const shard::AccessKey& key : user->keys)
@@ -61,10 +53,11 @@ Result<json::array> users_json(const AdminCall& request, const store::UserTable&
   }
   if (with_uses)
     DRUMLIN_TRY(identity::add_last_uses(request.services.store, table, keys, request.deadline()));
-  json::array out;
+  schema::UserList out;
   std::span<const identity::ShownKey> rest = keys;
   for (const shard::UserRecord* const user : users) {
-    out.push_back(user_json(request, table, *user, rest.first(user->keys.size()), with_uses));
+    out.users.push_back(
+        describe_user(request, table, *user, rest.first(user->keys.size()), with_uses));
     rest = rest.subspan(user->keys.size());
   }
   return out;
@@ -111,11 +104,9 @@ Result<Response> list_users(const AdminCall& request) {
       if (scope.has(user.name)) visible.push_back(&user);
     }
   }
-  DRUMLIN_ASSIGN(auto users, users_json(request, *table, visible, *with_uses));
-  json::object out;
-  out["users"] = std::move(users);
-  if (is_paged) out["truncated"] = truncated;
-  return json_response(out);
+  DRUMLIN_ASSIGN(schema::UserList out, describe_users(request, *table, visible, *with_uses));
+  if (is_paged) out.truncated = truncated;
+  return respond_with(out);
 }
 
 Result<Response> show_user(const AdminCall& request) {
@@ -123,8 +114,8 @@ Result<Response> show_user(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto table, request.users_now());
   const shard::UserRecord* const user = table->user(name);
   if (user == nullptr) return Status(Code::kNotFound, "no user \"" + name + "\"");
-  DRUMLIN_ASSIGN(const auto one, users_json(request, *table, {user}, /*with_uses=*/true));
-  return json_response(one.front().as_object());
+  DRUMLIN_ASSIGN(const auto one, describe_users(request, *table, {user}, /*with_uses=*/true));
+  return respond_with(one.users.front());
 }
 
 Result<Response> create_user(const AdminCall& request) {
@@ -135,9 +126,8 @@ Result<Response> create_user(const AdminCall& request) {
   const auto table = request.users_now();
   const shard::UserRecord* const user = table.ok() ? (*table)->user(name) : nullptr;
   // It was made, whatever came between.
-  return json_response(user != nullptr ? user_json(request, **table, *user, {}, false)
-                                       : json::object{{"name", name}, {"state", "active"}},
-                       201);
+  if (user == nullptr) return json_response({{"name", name}, {"state", "active"}}, 201);
+  return respond_with(describe_user(request, **table, *user, {}, false), 201);
 }
 
 }  // namespace drumlin::api

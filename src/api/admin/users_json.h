@@ -2,7 +2,6 @@
 // room.
 #pragma once
 
-#include <boost/json/array.hpp>
 #include <map>
 #include <string>
 #include <string_view>
@@ -13,7 +12,7 @@
 namespace drumlin::api {
 
 // For each name in the `list` of any record, the names of the records that have it.
-using Holders = std::map<std::string_view, boost::json::array>;
+using Holders = std::map<std::string_view, schema::Strings>;
 template <typename Records, typename List>
 Holders holders_in(const Records& records, List list) {
   Holders out;

@@ -1,6 +1,5 @@
 // The routes of policies.
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "api/admin/tenant_scope.h"
@@ -12,12 +11,9 @@
 #include "base/search.h"
 #include "base/text/group_name.h"
 #include "base/text/text.h"
-#include "base/text/utc.h"
 
 namespace drumlin::api {
 namespace {
-
-namespace json = boost::json;
 
 const auth::BuiltInPolicy* built_in(std::string_view name) {
   const auto& all = auth::built_in_policies();
@@ -66,7 +62,7 @@ Result<Response> show_policy(const AdminCall& request) {
 Result<Response> list_policies(const AdminCall& request) {
   DRUMLIN_ASSIGN(const auto table, request.users_now());
   const TenantScope scope(request);
-  json::array policies;
+  schema::PolicyList out;
   Holders users = holders_in(table->users(), &shard::UserRecord::policies);
   Holders groups;
   for (const shard::GroupRecord& group : table->groups()) {
@@ -75,22 +71,14 @@ Result<Response> list_policies(const AdminCall& request) {
   }
   for (const store::StoredPolicy& policy : table->policies()) {
     if (!scope.has(policy.name)) continue;
-    policies.push_back(json::object{{"name", policy.name},
-                                    {"changed", rfc3339(policy.changed)},
-                                    {"users", std::move(users[policy.name])},
-                                    {"groups", std::move(groups[policy.name])},
-                                    {"warnings", json::value_from(policy.parsed.warnings())}});
+    out.policies.push_back({policy.name, policy.changed, std::move(users[policy.name]),
+                            std::move(groups[policy.name]), policy.parsed.warnings()});
   }
   for (const auth::BuiltInPolicy& each : auth::built_in_policies()) {
     const std::string name = name_in_tenant(scope.own(), each.name);
-    if (table->policies().find(name) != nullptr) continue;
-    policies.push_back(json::object{{"name", name},
-                                    {"changed", nullptr},
-                                    {"users", json::array()},
-                                    {"groups", json::array()},
-                                    {"warnings", json::array()}});
+    if (table->policies().find(name) == nullptr) out.policies.push_back({name});
   }
-  return json_response({{"policies", std::move(policies)}});
+  return respond_with(out);
 }
 
 Result<Response> put_policy(const AdminCall& request) {

@@ -88,7 +88,7 @@ Result<Response> create_link(const AdminCall& call) {
       {"GET", target, headers}, {session.access_key, authenticator.tokens().secret_key_of(session)},
       call.services.settings.region, now, static_cast<uint64_t>(lifetime / 1s));
   call.note.keys = {session.access_key};  // under which the log shows the link's use
-  return json_response({{"url", base + signed_target}, {"expires", rfc3339(session.expires)}});
+  return respond_with(schema::Link{base + signed_target, session.expires});
 }
 
 }  // namespace drumlin::api

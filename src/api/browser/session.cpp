@@ -82,19 +82,16 @@ Response describe(const AdminCall& call, const Caller& caller) {
   const auth::RequestFacts facts{
       {},
       policy_context(call.exchange, caller.who, services.settings, services.authenticator.now())};
-  boost::json::array admin;
+  schema::Session out{caller.who.is_root() ? "root" : caller.who.name, caller.who.is_root(),
+                      std::string(tenant_of_name(caller.who.name))};
   for (const auth::Action action : auth::Action::of_administration()) {
-    if (auth::authorize(caller.who, action, {}, facts).ok()) admin.emplace_back(action.name());
+    if (auth::authorize(caller.who, action, {}, facts).ok()) out.admin.emplace_back(action.name());
   }
-  boost::json::object out{{"user", caller.who.is_root() ? "root" : caller.who.name},
-                          {"root", caller.who.is_root()},
-                          {"tenant", tenant_of_name(caller.who.name)},
-                          {"admin", std::move(admin)}};
   if (const auth::Session* const session = caller.session()) {
-    out["expires"] = rfc3339(session->expires);
-    if (caller.by_cookie) out["csrf_token"] = csrf_token(services.authenticator, *session);
+    out.expires = session->expires;
+    if (caller.by_cookie) out.csrf_token = csrf_token(services.authenticator, *session);
   }
-  return json_response(out);
+  return respond_with(out);
 }
 
 // The cookie is "PROVIDER.RANDOM". All values follow from it and root's secret, so that any node
@@ -201,16 +198,14 @@ Result<Response> delete_session(const AdminCall& call) {
 }
 
 Result<Response> list_providers(const AdminCall& call) {
-  boost::json::array out;
+  schema::ProviderList out;
   if (const oidc::Client* const providers = call.services.authenticator.providers()) {
     // The sign-in must begin at the address at which it ends, or its cookie would be missing.
-    for (const std::string& name : providers->for_browsers()) {
-      out.push_back(boost::json::object{
-          {"name", name},
-          {"url", call.services.settings.api_url + "/v1/session/providers/" + name}});
-    }
+    for (const std::string& name : providers->for_browsers())
+      out.providers.push_back(
+          {name, call.services.settings.api_url + "/v1/session/providers/" + name});
   }
-  return json_response({{"providers", std::move(out)}});
+  return respond_with(out);
 }
 
 Result<Response> begin_sign_in(const AdminCall& call) {

@@ -3,15 +3,12 @@
 #include <array>
 #include <utility>
 
-#include "base/text/utc.h"
-#include "observe/log.h"
 #include "shard/buckets/namespaces.h"
 #include "store/version_id.h"
 
 namespace drumlin::api {
 namespace {
 
-namespace json = boost::json;
 using ChangeKind = shard::Event::What;
 using ChangedBy = shard::Author::Means;
 
@@ -61,34 +58,26 @@ std::optional<ChangeKind> kind_named(std::string_view name) {
   return std::nullopt;
 }
 
-json::object change_json(std::string_view bucket, const feed::Change& change, bool before) {
+schema::Change describe_change(std::string_view bucket, const feed::Change& change, bool before) {
   const shard::Event& event = *change.event;
-  const bool is_namespace = shard::is_namespace(bucket);
-  json::object out{{"change", kind_name(event.what)},
-                   {is_namespace ? "namespace" : "bucket",
-                    is_namespace ? shard::namespace_of_bucket(bucket) : bucket},
-                   {"key", observe::json_safe(event.key)},
-                   {"version", event.version},
-                   {"time", rfc3339(event.time)},
-                   {"by", observe::json_safe(event.by.user)},
-                   {"means", means_name(event.by.means)}};
-  if (event.created != 0) out["created"] = event.created;
-  if (!event.etag.empty()) out["etag"] = event.etag;
+  schema::Change out{.change = std::string(kind_name(event.what)),
+                     .key = event.key,
+                     .version = event.version,
+                     .time = event.time,
+                     .by = event.by.user,
+                     .means = std::string(means_name(event.by.means)),
+                     .created = event.created,
+                     .etag = event.etag,
+                     .delete_marker = event.named && event.named->marker,
+                     .transaction = event.transaction};
+  shard::name_bucket(bucket, out);
   // Values have no ETag.
-  if (!event.etag.empty() || event.what == ChangeKind::kWritten) out["size"] = event.size;
-  if (event.named) {
-    out["version_id"] = store::version_text(event.named->id, event.named->source_id);
-    if (event.named->marker) out["delete_marker"] = true;
-  }
-  if (!event.transaction.empty()) out["transaction"] = event.transaction;
-  if (before && event.before) {
-    json::object former{{"version", event.before->version},
-                        {"etag", event.before->etag},
-                        {"size", event.before->size}};
-    if (event.named)
-      former["version_id"] = store::version_text(event.before->id, event.before->source_id);
-    out["before"] = std::move(former);
-  }
+  if (!event.etag.empty() || event.what == ChangeKind::kWritten) out.size = event.size;
+  if (event.named) out.version_id = store::version_text(event.named->id, event.named->source_id);
+  if (!before || !event.before) return out;
+  out.before = {event.before->version, event.before->etag, event.before->size};
+  if (event.named)
+    out.before->version_id = store::version_text(event.before->id, event.before->source_id);
   return out;
 }
 

@@ -1,11 +1,11 @@
 // Changes of a bucket or namespace as JSON. Internal to the room.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <optional>
 #include <string_view>
 
 #include "feed/window.h"
+#include "schema/schema.h"
 
 namespace drumlin::api {
 
@@ -14,6 +14,6 @@ std::string_view kind_name(shard::Event::What what);
 std::optional<shard::Event::What> kind_named(std::string_view name);
 
 // `bucket` may be a namespace. `before`: include the previous state of the object.
-boost::json::object change_json(std::string_view bucket, const feed::Change& change, bool before);
+schema::Change describe_change(std::string_view bucket, const feed::Change& change, bool before);
 
 }  // namespace drumlin::api

@@ -1,7 +1,8 @@
 #include "api/changes/change_values.h"
 
-#include "api/kv/operation_json.h"
 #include "auth/access.h"
+#include "base/hash/digest.h"
+#include "base/text/utf8.h"
 #include "observe/log.h"
 
 namespace drumlin::api {
@@ -39,11 +40,15 @@ Status may_read_values(const KvCall& call, std::string_view bucket, uint64_t own
 }
 
 Status add_value(const KvCall& call, const std::string& bucket,
-                 std::span<const feed::Change> changes, size_t index, boost::json::object& out) {
+                 std::span<const feed::Change> changes, size_t index, schema::Change& out) {
+  const auto put = [&](std::string_view value) {
+    if (valid_utf8(value)) out.value = value;
+    if (!out.value) out.value_base64 = base64_encode(value);
+  };
   const shard::Event& event = *changes[index].event;
   if (!leaves_value(event)) return {};
   if (event.value) {
-    put_value_into(*event.value, out);
+    put(*event.value);
     return {};
   }
   call.runtime.probe("changes.value_read_from_key");
@@ -53,11 +58,8 @@ Status add_value(const KvCall& call, const std::string& bucket,
   if (!got.is(Code::kNotFound)) DRUMLIN_TRY(got.status());
   const bool current = got.ok() && got->found && got->version == event.version &&
                        got->body.size() == event.size && !is_overwritten_in_entry(changes, index);
-  if (current) {
-    put_value_into(got->body.view(), out);
-  } else {
-    out["superseded"] = true;
-  }
+  if (current) put(got->body.view());
+  out.superseded = !current;
   return {};
 }
 

@@ -4,7 +4,6 @@
 // replaced it. Values are read and sent one at a time, so a page of any size needs little memory.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -13,6 +12,7 @@
 
 #include "api/kv/call.h"
 #include "feed/window.h"
+#include "schema/schema.h"
 
 namespace drumlin::api {
 
@@ -28,6 +28,6 @@ Status may_read_values(const KvCall& call, std::string_view bucket, uint64_t own
 // Adds "value", "value_base64" or "superseded" to `out`, the JSON of `changes[index]`, unless that
 // is a deletion. Yields. Errors of store::GetObject.
 Status add_value(const KvCall& call, const std::string& bucket,
-                 std::span<const feed::Change> changes, size_t index, boost::json::object& out);
+                 std::span<const feed::Change> changes, size_t index, schema::Change& out);
 
 }  // namespace drumlin::api

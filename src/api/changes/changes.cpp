@@ -143,14 +143,14 @@ Status send_changes(const KvCall& call, const Subscription& subscription, store:
                 [&](const feed::Change& change) { return !wanted(subscription, change); });
   if (subscription.values) DRUMLIN_TRY(may_read_values(call, bucket, page.owner, page.changes));
   for (size_t i = 0; i < page.changes.size(); ++i) {
-    json::object line = change_json(bucket, page.changes[i], subscription.before);
+    schema::Change line = describe_change(bucket, page.changes[i], subscription.before);
     for (int failures = 0; subscription.values; ++failures) {
       Status added = add_value(call, bucket, page.changes, i, line);
       if (added.ok()) break;
       if (!is_transient(added) || failures == retries || call.exchange.stopping()) return added;
       (void)call.runtime.sleep_for(kStep / 4);
     }
-    DRUMLIN_TRY(send(page.changes[i], line));
+    DRUMLIN_TRY(send(page.changes[i], to_json(line).as_object()));
   }
   return {};
 }

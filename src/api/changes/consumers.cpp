@@ -133,12 +133,11 @@ Status add_deliveries(const KvCall& call, const std::string& consumer, ChangePar
   for (const store::Delivery& delivery : pulled.each) {
     for (size_t i = 0; i < delivery.changes.size(); ++i) {
       const shard::Event& event = *delivery.changes[i].event;
-      boost::json::object one = change_json(bucket.name, delivery.changes[i], parts.before);
-      if (const uint32_t attempt = delivery.attempts.of(event.serial); attempt > 0)
-        one["attempt"] = attempt;
-      if (event.resent) one["resent"] = true;
+      schema::Change one = describe_change(bucket.name, delivery.changes[i], parts.before);
+      one.attempt = delivery.attempts.of(event.serial);
+      one.resent = event.resent.has_value();
       if (parts.values) DRUMLIN_TRY(add_value(call, bucket.name, delivery.changes, i, one));
-      DRUMLIN_TRY(page.add(one));
+      DRUMLIN_TRY(page.add(to_json(one).as_object()));
     }
   }
   return {};
@@ -183,13 +182,12 @@ Result<Response> answer_pull(const KvCall& call, const BucketQuery& query, Chang
   return already_sent();
 }
 
-Result<boost::json::object> set_aside_json(const KvCall& call, const shard::BucketRecord& bucket,
-                                           const store::UndeliveredChange& each,
-                                           ChangeParts parts) {
-  boost::json::object out = change_json(bucket.name, each.change, parts.before);
-  out["id"] = each.id;
-  out["attempts"] = each.attempts;
-  if (!each.error.empty()) out["error"] = each.error;
+Result<schema::Change> describe_set_aside(const KvCall& call, const shard::BucketRecord& bucket,
+                                          const store::UndeliveredChange& each, ChangeParts parts) {
+  schema::Change out = describe_change(bucket.name, each.change, parts.before);
+  out.id = each.id;
+  out.attempts = each.attempts;
+  out.error = each.error;
   if (parts.values) {
     DRUMLIN_TRY(may_read_values(call, bucket.name, bucket.owner, {&each.change, 1}));
     DRUMLIN_TRY(add_value(call, bucket.name, {&each.change, 1}, 0, out));
@@ -197,27 +195,24 @@ Result<boost::json::object> set_aside_json(const KvCall& call, const shard::Buck
   return out;
 }
 
-void add_consumers(const store::ConsumerListing& listing, bool for_root, boost::json::array& out) {
-  const std::string_view bucket = listing.bucket.name;
-  const bool is_namespace = shard::is_namespace(bucket);
+void add_consumers(const store::ConsumerListing& listing, bool for_root,
+                   schema::ConsumerList& out) {
   for (const store::ConsumerState& each : listing.each) {
     const auto [kind, name] = cut(each.name, ':');
     const shard::GroupSettings group = settings_of(listing.bucket, each.name);
-    boost::json::object one{{is_namespace ? "namespace" : "bucket",
-                             is_namespace ? shard::namespace_of_bucket(bucket) : bucket},
-                            {"kind", kind},
-                            {"name", name},
-                            {"prefix", observe::json_safe(group.prefix)},
-                            {"lag", each.lag},
-                            {"lag_ms", to_ms(each.age)},
-                            {"partitions", listing.bucket.partitions},
-                            {"leased", each.leased}};
-    if (group.max_attempts != 0) one["max_attempts"] = group.max_attempts;
+    schema::Consumer one{.kind = std::string(kind),
+                         .name = std::string(name),
+                         .prefix = group.prefix,
+                         .lag = each.lag,
+                         .lag_ms = to_ms(each.age),
+                         .partitions = listing.bucket.partitions,
+                         .leased = each.leased,
+                         .max_attempts = group.max_attempts};
+    shard::name_bucket(listing.bucket.name, one);
     // The errors of webhooks name addresses of the operator's network.
     const bool shown = for_root || each.name.starts_with(shard::kGroupConsumer);
-    if (!each.error.empty())
-      one["error"] = shown ? observe::json_safe(each.error) : "the last attempt has failed";
-    out.push_back(std::move(one));
+    if (!each.error.empty()) one.error = shown ? each.error : "the last attempt has failed";
+    out.consumers.push_back(std::move(one));
   }
 }
 
@@ -228,7 +223,7 @@ Status check_group(KvCall& call) {
 }
 
 Result<Response> list_consumers(const KvCall& call) {
-  boost::json::array out;
+  schema::ConsumerList out;
   constexpr auth::Action kOfAll = "admin:ManageEvents";
   if (cut(call.exchange.head().target, '?').second.empty() &&
       auth::authorize(call.as(kOfAll).access, {}).ok()) {
@@ -245,7 +240,7 @@ Result<Response> list_consumers(const KvCall& call) {
                    ask_for_group(call, query, store::ListConsumers{query.bucket()}));
     add_consumers(listing, call.who.is_root(), out);
   }
-  return json_response({{"consumers", std::move(out)}});
+  return respond_with(out);
 }
 
 Result<Response> pull_group(const KvCall& original) {
@@ -345,21 +340,17 @@ Result<Response> handle_set_aside(const KvCall& call, SetAsideTask task) {
                        "the group has no such change set aside: it was resent or discarded, or "
                        "is older than 14 days");
   }
-  boost::json::array changes;
-  std::string next = page.next;
+  schema::SetAsidePage out{.next = page.next};
   uint64_t bytes = 0;
   for (const store::UndeliveredChange& each : page.each) {
-    DRUMLIN_ASSIGN(auto one, set_aside_json(call, page.bucket, each, parts));
-    changes.push_back(std::move(one));
+    DRUMLIN_ASSIGN(auto one, describe_set_aside(call, page.bucket, each, parts));
+    out.changes.push_back(std::move(one));
     if (parts.values) bytes += each.change.event->size;
     if (bytes < kMaxPageBytes) continue;
-    next = each.id;
+    out.next = each.id;
     break;
   }
-  boost::json::object out;
-  out["changes"] = std::move(changes);
-  if (!next.empty()) out["next"] = next;
-  return json_response(out);
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

@@ -1,36 +1,26 @@
 #include "api/kv/namespaces.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "api/admin/buckets.h"
 #include "api/answers.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
-#include "base/text/utc.h"
 #include "base/text/utf8.h"
 #include "shard/buckets/namespaces.h"
 
 namespace drumlin::api {
 namespace {
 
-namespace json = boost::json;
-
 constexpr uint32_t kPartitions[] = {1, 4, 16, 64, 256};
 
-json::object object_of(const shard::BucketRecord& bucket, const store::UserTable& users) {
-  return {{"name", shard::namespace_of_bucket(bucket.name)},
-          {"owner", owner_name(users, bucket.owner)},
-          {"created", rfc3339(bucket.created)},
-          {"partitions", bucket.partitions}};
-}
-
-json::object object_of(const store::BucketUsage& usage, const store::UserTable& users) {
-  json::object out = object_of(usage.bucket, users);
-  out["keys"] = usage.objects;
-  out["bytes"] = usage.bytes;
-  return out;
+// `rest`: the further members of the answer.
+template <typename Answer>
+Answer describe_namespace(const shard::BucketRecord& bucket, const store::UserTable& users,
+                          auto... rest) {
+  return {std::string(shard::namespace_of_bucket(bucket.name)),
+          std::string(owner_name(users, bucket.owner)), bucket.created, bucket.partitions, rest...};
 }
 
 // Returns 0 if the query has no such parameter, and nullopt if its value is invalid.
@@ -93,12 +83,11 @@ Result<Response> list_namespaces(const KvCall& call) {
   page->after = shard::bucket_of_namespace(page->after);
   DRUMLIN_ASSIGN(const auto usage, call.ask(store::ListUsage{*page}));
   DRUMLIN_ASSIGN(const auto users, call.ask(store::GetUsers{}));
-  json::array namespaces;
+  schema::NamespacePage out{{}, usage.truncated, usage.counted};
   for (const store::BucketUsage& each : usage.buckets)
-    namespaces.push_back(object_of(each, *users));
-  return json_response({{"namespaces", std::move(namespaces)},
-                        {"truncated", usage.truncated},
-                        {"counted", usage.counted}});
+    out.namespaces.push_back(
+        describe_namespace<schema::NamespaceUsage>(each.bucket, *users, each.objects, each.bytes));
+  return respond_with(out);
 }
 
 Result<Response> show_namespace(const KvCall& call) {
@@ -108,9 +97,9 @@ Result<Response> show_namespace(const KvCall& call) {
   if (usage.buckets.empty() || usage.buckets[0].bucket.name != call.bucket)
     return Status(Code::kNotFound);
   DRUMLIN_ASSIGN(const auto users, call.ask(store::GetUsers{}));
-  json::object out = object_of(usage.buckets[0], *users);
-  out["counted"] = usage.counted;
-  return json_response(out);
+  const store::BucketUsage& found = usage.buckets[0];
+  return respond_with(describe_namespace<schema::NamespaceUsage>(
+      found.bucket, *users, found.objects, found.bytes, usage.counted));
 }
 
 Result<Response> create_namespace(const KvCall& call) {
@@ -146,7 +135,7 @@ Result<Response> create_namespace(const KvCall& call) {
                            " partitions; their number never changes");
   }
   DRUMLIN_ASSIGN(const auto users, call.ask(read_action, store::GetUsers{}));
-  return json_response(object_of(record, *users), made.ok() ? 201 : 200);
+  return respond_with(describe_namespace<schema::Namespace>(record, *users), made.ok() ? 201 : 200);
 }
 
 Result<Response> delete_namespace(const KvCall& call) {

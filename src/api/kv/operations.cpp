@@ -463,7 +463,7 @@ class TransactionRun {
     }
     if (parsed_.reads.size() + parsed_.ranges_of("reads") > 0)
       add_results(out, "reads", parsed_.reads.size(), done, [&](size_t i) { return reads.at(i); });
-    if (parsed_.explain) out.add("steps", steps_.take());
+    if (parsed_.explain) out.add("steps", steps_.to_json());
     out.finish();
     return {};
   }
@@ -476,31 +476,21 @@ class TransactionRun {
   TransactionSteps steps_;
 };
 
-json::object object_of(const store::OpenTransaction& open) {
-  json::object out{{"id", open.id.to_string()},
-                   {"shard", open.shard},
-                   {"state", open.decided ? "decided" : "prepared"},
-                   {"coordinator", open.id.node},
-                   {"age_s", to_seconds(open.age)}};
-  if (!open.decided) out["locked_keys"] = open.keys;
-  if (open.shard == open.id.anchor) out["others"] = json::value_from(open.others);
+schema::OpenTransaction describe_open(const store::OpenTransaction& open) {
+  schema::OpenTransaction out{open.id.to_string(), open.shard,
+                              open.decided ? "decided" : "prepared", open.id.node,
+                              to_seconds(open.age)};
+  if (!open.decided) out.locked_keys = open.keys;
+  if (open.shard == open.id.anchor) out.others.emplace(open.others.begin(), open.others.end());
   return out;
 }
 
-json::object object_of(const store::AwaitedLock& wait) {
-  json::array holders;
+schema::LockWait describe_wait(const store::AwaitedLock& wait) {
+  schema::LockWait out{wait.shard, {}, wait.requests, to_seconds(wait.longest)};
   for (const txn::TransactionId& id : wait.holders)
-    holders.push_back(json::value(id.to_string()));
-  json::object out{{"shard", wait.shard},
-                   {"held_by", std::move(holders)},
-                   {"requests", wait.requests},
-                   {"longest_s", to_seconds(wait.longest)}};
-  if (shard::is_namespace(wait.bucket)) {
-    out["namespace"] = shard::namespace_of_bucket(wait.bucket);
-  } else if (!wait.bucket.empty()) {
-    out["bucket"] = wait.bucket;
-  }
-  if (wait.incarnation != 0) out[wait.prefix ? "prefix" : "key"] = wait.key;
+    out.held_by.push_back(id.to_string());
+  shard::name_bucket(wait.bucket, out);
+  if (wait.incarnation != 0) (wait.prefix ? out.prefix : out.key) = wait.key;
   return out;
 }
 
@@ -571,16 +561,14 @@ Result<Response> list_transactions(const KvCall& call) {
                        "only root, and users with admin:ViewStatus, see the transactions of all");
   }
   DRUMLIN_TRY(translate_for_operations(call, open.status()));
-  json::array transactions, waits, silent;
+  schema::OpenTransactions out;
   for (const store::OpenTransaction& each : open->transactions)
-    transactions.push_back(object_of(each));
+    out.transactions.push_back(describe_open(each));
   for (const store::AwaitedLock& each : open->waits)
-    waits.push_back(object_of(each));
+    out.waits.push_back(describe_wait(each));
   for (const auto& each : open->silent)
-    silent.push_back(json::object{{"node", each.node}, {"why", each.why}});
-  return json_response({{"transactions", std::move(transactions)},
-                        {"waits", std::move(waits)},
-                        {"silent_nodes", std::move(silent)}});
+    out.silent_nodes.push_back({each.node, each.why});
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

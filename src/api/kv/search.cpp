@@ -98,27 +98,24 @@ Result<std::vector<shard::IndexRange>> ranges_in(const BucketQuery& query,
   return out;
 }
 
-Result<boost::json::object> found_json(const shard::IndexSpec& order,
+Result<schema::SearchHit> describe_hit(const shard::IndexSpec& order,
                                        const shard::ListedKey& item) {
   const auto entry = shard::split_entry(order, item.key);
   if (!entry) return Status(Code::kCorrupt, "malformed entry of an index");
-  boost::json::object out{{"key", observe::json_safe(entry->key)},
-                          {"field", observe::json_safe(entry->text)},
-                          {"version", item.version},
-                          {"size", item.size},
-                          {"modified", rfc3339(item.modified)}};
-  if (order.numeric) {
-    const bool whole =
-        entry->number == std::floor(entry->number) && std::abs(entry->number) <= 0x1p53;
-    out["field"] = whole ? boost::json::value(static_cast<int64_t>(entry->number))
-                         : boost::json::value(entry->number);
-  }
-  if (!item.etag.empty()) out["etag"] = item.etag;
+  schema::SearchHit out{std::string(entry->key),
+                        boost::json::value(observe::json_safe(entry->text)),
+                        item.version,
+                        item.size,
+                        item.modified,
+                        std::string(item.etag)};
+  if (order.numeric) out.field = entry->number;
+  if (order.numeric && entry->number == std::floor(entry->number) &&
+      std::abs(entry->number) <= 0x1p53)
+    out.field = static_cast<int64_t>(entry->number);
   return out;
 }
 
-Result<boost::json::object> search_page(const KvCall& call, const BucketQuery& query,
-                                        size_t limit) {
+Result<schema::SearchPage> search_page(const KvCall& call, const BucketQuery& query, size_t limit) {
   DRUMLIN_ASSIGN(const auto bucket,
                  call.store.ask(store::GetBucket{query.bucket()}, query.store_call()));
   store::ListObjects list{query.bucket(), query.text("prefix"), {}, {}, false, limit};
@@ -134,16 +131,14 @@ Result<boost::json::object> search_page(const KvCall& call, const BucketQuery& q
   }
   DRUMLIN_ASSIGN(const auto memory, call.take_memory(list.limit * kBytesPerFound));
   DRUMLIN_ASSIGN(const store::Listing page, call.store.ask(std::move(list), query.store_call()));
-  boost::json::array objects;
+  schema::SearchPage out;
   size_t taken = 0;
-  for (; taken < page.items.size() && objects.size() < limit; ++taken) {
+  for (; taken < page.items.size() && out.objects.size() < limit; ++taken) {
     if (page.items[taken].common_prefix) continue;
-    DRUMLIN_ASSIGN(auto one, found_json(order, page.items[taken]));
-    objects.push_back(std::move(one));
+    DRUMLIN_ASSIGN(out.objects.emplace_back(), describe_hit(order, page.items[taken]));
   }
-  boost::json::object out{{"objects", std::move(objects)}};
   if (page.truncated || taken < page.items.size())
-    out["next"] = feed::to_token(mark + std::string(page.items.at(taken - 1).key));
+    out.next = feed::to_token(mark + std::string(page.items.at(taken - 1).key));
   return out;
 }
 
@@ -153,18 +148,15 @@ Result<Response> list_indexes(const KvCall& call) {
   DRUMLIN_ASSIGN(const auto query, BucketQuery::of(call));
   const auto list = call.store.ask(store::ListIndexes{query.bucket()}, query.store_call());
   DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), list.status(), "search"));
-  boost::json::array out;
+  schema::IndexList out;
   for (const shard::Index& index : list->each) {
     const shard::IndexSpec& spec = index.spec;
     std::string field(kSourceNames.at(static_cast<size_t>(spec.source)));
     if (!spec.field.empty()) field += ":" + observe::json_safe(spec.field);
-    out.push_back(boost::json::object{{"name", spec.name},
-                                      {"field", field},
-                                      {"type", spec.numeric ? "number" : "string"},
-                                      {"order", spec.descending ? "descending" : "ascending"},
-                                      {"ready", index.ready}});
+    out.indexes.push_back({spec.name, field, spec.numeric ? "number" : "string",
+                           spec.descending ? "descending" : "ascending", index.ready});
   }
-  return json_response({{"indexes", std::move(out)}});
+  return respond_with(out);
 }
 
 Result<Response> search_objects(const KvCall& call) {
@@ -176,7 +168,7 @@ Result<Response> search_objects(const KvCall& call) {
                        "an index is still being built: GET /v1/indexes says when it is ready");
   }
   DRUMLIN_TRY(translate_for_bucket(call, query.bucket(), page.status(), "search"));
-  return json_response(*page);
+  return respond_with(*page);
 }
 
 Result<Response> change_index(const KvCall& call) {

@@ -61,19 +61,19 @@ void TransactionSteps::add(const std::vector<TransactionStep>& steps) {
   for (const TransactionStep& each : steps) {
     const uint32_t attempt = earlier_attempts_ + each.attempt;
     attempts_ = std::max(attempts_, attempt);
-    boost::json::object out{{"step", name_of(each.what)},
-                            {"shard", each.shard},
-                            {"attempt", attempt},
-                            {"sent_ms", in_ms(call_began_ + each.sent)},
-                            {"answered_ms", in_ms(call_began_ + each.answered)},
-                            {"answer", name_of(each.answer)}};
-    if (each.entry != 0) out["entry"] = each.entry;
-    if (each.id.node != 0) out["transaction"] = each.id.to_string();
-    if (each.what == What::kPrepare) out["in_order"] = each.in_order;
-    if (each.what == What::kPrepare) out["staged"] = each.staged;
-    if (each.what == What::kDecide || each.what == What::kFinish) out["commit"] = each.commit;
-    if (each.in_line > Duration(0)) out["in_line_ms"] = in_ms(each.in_line);
-    out_.push_back(std::move(out));
+    schema::TransactionStep& out =
+        out_.emplace_back(schema::TransactionStep{.step = std::string(name_of(each.what)),
+                                                  .shard = each.shard,
+                                                  .attempt = attempt,
+                                                  .sent_ms = in_ms(call_began_ + each.sent),
+                                                  .answered_ms = in_ms(call_began_ + each.answered),
+                                                  .answer = std::string(name_of(each.answer)),
+                                                  .entry = each.entry});
+    if (each.id.node != 0) out.transaction = each.id.to_string();
+    if (each.what == What::kPrepare) out.in_order = each.in_order;
+    if (each.what == What::kPrepare) out.staged = each.staged;
+    if (each.what == What::kDecide || each.what == What::kFinish) out.commit = each.commit;
+    if (each.in_line > Duration(0)) out.in_line_ms = in_ms(each.in_line);
   }
 }
 

@@ -1,11 +1,11 @@
 // The steps of a transaction as JSON, for a client that has asked for them. Internal to the room.
 #pragma once
 
-#include <boost/json.hpp>
 #include <cstdint>
 #include <vector>
 
 #include "runtime/runtime.h"
+#include "schema/schema.h"
 #include "store/transaction_steps.h"
 
 namespace drumlin::api {
@@ -21,7 +21,7 @@ class TransactionSteps {
     earlier_attempts_ = attempts_;
   }
   void add(const std::vector<store::TransactionStep>& steps);
-  boost::json::array take() { return std::move(out_); }
+  boost::json::value to_json() const { return schema::to_json(out_); }
 
  private:
   const Clock& clock_;
@@ -29,7 +29,7 @@ class TransactionSteps {
   Duration call_began_{};
   uint32_t earlier_attempts_ = 0;
   uint32_t attempts_ = 0;
-  boost::json::array out_;
+  std::vector<schema::TransactionStep> out_;
 };
 
 }  // namespace drumlin::api

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <memory>
 #include <utility>
 
@@ -88,26 +87,14 @@ class RulePreview {
     }
   }
 
-  boost::json::object counts() const {
-    return {{"examined", examined_},
-            {"objects", objects_.count},
-            {"object_bytes", objects_.bytes},
-            {"versions", versions_.count},
-            {"version_bytes", versions_.bytes},
-            {"later", later_}};
-  }
+  const schema::LifecyclePreview& counts() const { return counts_; }
 
  private:
-  struct Tally {
-    uint64_t count = 0;
-    uint64_t bytes = 0;
-  };
-
   const lifecycle::Rule& rule() const { return rules_.front(); }
 
   Status visit(const shard::ListedKey& item) {
     ++work_;
-    ++examined_;
+    ++counts_.examined;
     const bool latest = !item.of || item.of->latest;
     older_ = latest ? 0 : older_ + 1;
     // Versions are listed newest first, so the previous item has replaced this one.
@@ -126,11 +113,10 @@ class RulePreview {
       if (may_be_locked && !shard::may_delete(attributes.lock, now_, /*bypasses=*/false)) return {};
     }
     if (*due > now_) {
-      ++later_;
+      ++counts_.later;
     } else {
-      Tally& tally = latest ? objects_ : versions_;
-      ++tally.count;
-      tally.bytes += item.size;
+      ++(latest ? counts_.objects : counts_.versions);
+      (latest ? counts_.object_bytes : counts_.version_bytes) += item.size;
     }
     return {};
   }
@@ -173,10 +159,7 @@ class RulePreview {
   WallTime modified_{};  // of the previous item
   uint32_t older_ = 0;   // noncurrent versions of the present key so far
   uint64_t work_ = 0;
-  uint64_t examined_ = 0;
-  uint64_t later_ = 0;
-  Tally objects_;
-  Tally versions_;
+  schema::LifecyclePreview counts_;
 };
 
 }  // namespace
@@ -200,10 +183,10 @@ Result<Response> preview_lifecycle_rule(const AdminCall& call) {
   DRUMLIN_TRY(bucket.status());
   RulePreview preview(call, *bucket, std::move(rule));
   DRUMLIN_ASSIGN(const auto next, preview.count(call.parameter("after").value_or(""), listing));
-  boost::json::object out = preview.counts();
-  out["versioned"] = bucket->versioning() == shard::Versioning::kEnabled;
-  if (next) out["next"] = *next;
-  return json_response(out);
+  schema::LifecyclePreview out = preview.counts();
+  out.versioned = bucket->versioning() == shard::Versioning::kEnabled;
+  out.next = next.value_or("");
+  return respond_with(out);
 }
 
 }  // namespace drumlin::api

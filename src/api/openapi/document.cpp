@@ -9,6 +9,7 @@
 
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "schema/schema.h"
 #include "store/request_digest.h"
 
 namespace drumlin::api {
@@ -98,7 +99,7 @@ class DocumentBuilder {
 
   OpenApiDocument build() && {
     json::array tags;
-    json::object schemas;
+    json::object schemas = schema::openapi_schemas();
     for (const auto& [name, file] : files_) {
       if (file.contains("operations")) {
         tags.push_back(json::object{{"name", name}, {"description", file.at("description")}});

@@ -9,16 +9,15 @@
 namespace drumlin::cli {
 namespace {
 
-// `verdict`: as GET /v1/audit/verify answers.
-int report_audit(const json::object& verdict, bool as_json) {
-  const bool intact = verdict.at("intact").as_bool();
+int report_audit(const schema::AuditVerification& verdict, bool as_json) {
+  const bool intact = verdict.intact;
   if (as_json) {
-    fmt::print("{}\n", json::serialize(verdict));
+    fmt::print("{}", schema::text_of(verdict));
   } else if (intact) {
-    fmt::print("intact: seq {} to {}, last hash {}\n", count_in(verdict, "first"),
-               count_in(verdict, "last"), text_in(verdict, "hash"));
+    fmt::print("intact: seq {} to {}, last hash {}\n", verdict.first.value(), verdict.last.value(),
+               verdict.hash.value());
   } else {
-    fmt::print(stderr, "drumlin: {}: {}\n", text_in(verdict, "file"), text_in(verdict, "problem"));
+    fmt::print(stderr, "drumlin: {}: {}\n", verdict.file, verdict.problem);
   }
   return intact ? 0 : 1;
 }
@@ -41,7 +40,7 @@ Status verify_file(const std::string& path, audit::Verifier& verifier) {
 
 int run_audit_verify(const Settings& settings, bool as_json) {
   return run_client([&](Runtime& runtime) {
-    const auto verdict = ask_json(runtime, settings, "GET", "/v1/audit/verify");
+    const auto verdict = ask_node(runtime, settings, "GET", "/v1/audit/verify");
     return verdict.ok() ? report_audit(*verdict, as_json) : print_error(verdict.status());
   });
 }
@@ -51,15 +50,11 @@ int run_audit_verify_files(const std::vector<std::string>& files, bool as_json) 
   for (const std::string& path : files) {
     const Status verified = verify_file(path, verifier);
     if (verified.is(Code::kCorrupt))
-      return report_audit({{"file", path}, {"intact", false}, {"problem", verified.message()}},
-                          as_json);
+      return report_audit({.file = path, .problem = verified.message()}, as_json);
     if (!verified.ok()) return print_error(verified);
   }
-  return report_audit({{"file", files.back()},
-                       {"intact", true},
-                       {"first", verifier.first()},
-                       {"last", verifier.position().sequence},
-                       {"hash", verifier.position().hash}},
+  return report_audit({files.back(), true, verifier.first(), verifier.position().sequence,
+                       verifier.position().hash},
                       as_json);
 }
 

@@ -2,7 +2,6 @@
 // returns the exit code.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <string>
 
 #include "cli/admin/cluster.h"
@@ -20,6 +19,6 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
                      ClusterOutput output);
 
 // The lines of `drumlin admin status` about both. Empty if the node uses neither.
-std::string capacity_in_status(const boost::json::value& status);
+std::string capacity_in_status(const schema::NodeStatus& status);
 
 }  // namespace drumlin::cli

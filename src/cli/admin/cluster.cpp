@@ -15,95 +15,88 @@ constexpr Duration kClusterPoll = 300ms;
 constexpr Duration kProgressInterval = 2s;
 constexpr Duration kNodeTimeout = 60s;  // the node that is asked may restart meanwhile
 
-std::string ids_in(const json::value& object, std::string_view name) {
+std::string comma_separated(const schema::NodeIds& ids) {
   std::string out;
-  for (const json::value& id : object.at(name).as_array())
-    out += (out.empty() ? "" : ",") + std::to_string(id.to_number<uint64_t>());
+  for (const NodeId id : ids)
+    out += (out.empty() ? "" : ",") + id.to_string();
   return out;
 }
 
-// Of the member "coding", which a cluster has once it has used erasure coding.
-uint64_t coding_count_in(const json::value& cluster, std::string_view name) {
-  return cluster.as_object().contains("coding") ? count_in(cluster.at("coding"), name) : 0;
+std::string progress_of_shards(const schema::Cluster& cluster) {
+  return progress_of_moves({cluster.moves_left, cluster.bytes_left, cluster.seconds_left});
 }
 
-std::string progress_of_slots(const json::value& cluster) {
-  const uint64_t slots = coding_count_in(cluster, "moving_slots");
-  if (slots == 0) return {};
-  return fmt::format("{} slots to move, {} fragments to copy\n", slots,
-                     coding_count_in(cluster, "fragments_to_restore"));
+std::string progress_of_slots(const schema::Cluster& cluster) {
+  if (!cluster.coding || cluster.coding->moving_slots == 0) return {};
+  return fmt::format("{} slots to move, {} fragments to copy\n", cluster.coding->moving_slots,
+                     cluster.coding->fragments_to_restore);
 }
 
 // Only of nodes without replicas and slots, as the moves of those have lines of their own.
-std::string removal_waits(const json::value& cluster) {
+std::string removal_waits(const schema::Cluster& cluster) {
   std::string out;
-  for (const json::value& node : cluster.at("nodes").as_array()) {
-    if (node.as_object().contains("removal_waits") &&
-        count_in(node, "replicas") + optional_count(node, "slots") == 0)
-      out += "Waiting: " + text_in(node, "removal_waits") + "\n";
+  for (const schema::ClusterNode& node : cluster.nodes) {
+    if (!node.removal_waits.empty() && node.replicas + node.slots == 0)
+      out += "Waiting: " + node.removal_waits + "\n";
   }
   return out;
 }
 
-void print_nodes(const json::value& cluster) {
+void print_nodes(const schema::Cluster& cluster) {
   constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
   fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
              "zone");
-  for (const json::value& node : cluster.at("nodes").as_array()) {
-    const bool up = node.at("up").as_bool();
-    fmt::print(kRow, count_in(node, "id"), text_in(node, "state") + (up ? "" : ", down"),
-               count_in(node, "replicas"), count_in(node, "leaders"), optional_count(node, "slots"),
-               format_bytes(count_in(node, "bytes")),
-               up ? format_bytes(count_in(node, "free_bytes")) : "-", text_in(node, "peer"),
-               text_in(node, "zone"));
+  for (const schema::ClusterNode& node : cluster.nodes) {
+    fmt::print(kRow, node.id, node.state + (node.up ? "" : ", down"), node.replicas, node.leaders,
+               node.slots, format_bytes(node.bytes),
+               node.free_bytes ? format_bytes(*node.free_bytes) : "-", node.peer, node.zone);
   }
   std::map<std::string, std::vector<uint64_t>> hosts;
-  for (const json::value& node : cluster.at("nodes").as_array()) {
-    if (node.as_object().contains("host") && !text_in(node, "host").empty())
-      hosts[text_in(node, "host")].push_back(count_in(node, "id"));
+  for (const schema::ClusterNode& node : cluster.nodes) {
+    if (!node.host.empty()) hosts[node.host].push_back(node.id);
   }
   for (const auto& [host, nodes] : hosts)
     fmt::print("Nodes on host {}: {}.\n", host, fmt::join(nodes, ", "));
-  if (optional_count(cluster, "catalogue_copies") > count_in(cluster, "copies")) {
-    fmt::print("Copies of shard 0, the catalogue: {}.\n", count_in(cluster, "catalogue_copies"));
+  if (cluster.catalogue_copies > cluster.copies) {
+    fmt::print("Copies of shard 0, the catalogue: {}.\n", cluster.catalogue_copies);
   }
-  if (optional_flag(cluster, "fixed") &&
-      cluster.at("nodes").as_array().size() > count_in(cluster, "copies"))
+  if (cluster.fixed && cluster.nodes.size() > cluster.copies)
     fmt::print(
         "The replicas of a dead node are not rebuilt until you run `drumlin admin balance`.\n");
-  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}",
-             count_in(cluster, "copies"), count_in(cluster, "replicas"),
-             cluster.at("balance").as_bool() ? "on" : "off", progress_of_moves(cluster),
-             progress_of_slots(cluster) + removal_waits(cluster), warnings_of(cluster));
+  fmt::print("Copies of each shard: {} (replicas: {}). Balancing is {}.\n{}\n{}{}", cluster.copies,
+             cluster.replicas, cluster.balance ? "on" : "off", progress_of_shards(cluster),
+             progress_of_slots(cluster) + removal_waits(cluster), warning_lines(cluster.warnings));
 }
 
-void print_plan(const json::value& cluster) {
-  for (const json::value& move : cluster.at("planned").as_array()) {
-    fmt::print("shard {}: nodes {} -> {}, {} ({})\n", count_in(move, "shard"), ids_in(move, "from"),
-               ids_in(move, "to"), format_bytes(count_in(move, "bytes")), text_in(move, "reason"));
+void print_plan(const schema::Cluster& cluster) {
+  for (const schema::Move& move : cluster.planned) {
+    fmt::print("shard {}: nodes {} -> {}, {} ({})\n", move.shard, comma_separated(move.from),
+               comma_separated(move.to), format_bytes(move.bytes), move.reason);
   }
-  fmt::print("{}\n{}Nothing was changed.\n", progress_of_moves(cluster), warnings_of(cluster));
+  fmt::print("{}\n{}Nothing was changed.\n", progress_of_shards(cluster),
+             warning_lines(cluster.warnings));
 }
 
 // A shard that is between two leaders is missing from the plan.
-Result<bool> is_at_rest(const json::value& cluster) {
-  return count_in(cluster, "moves_left") == 0 &&
-         std::ranges::none_of(cluster.at("shards").as_array(), [](const json::value& shard) {
-           return count_in(shard, "leader") == 0;
-         });
+Result<bool> is_at_rest(const schema::Cluster& cluster) {
+  return cluster.moves_left == 0 &&
+         std::ranges::none_of(cluster.shards,
+                              [](const schema::ClusterShard& shard) { return shard.leader == 0; });
 }
 
 Status await_cluster(Runtime& runtime, const Settings& settings, const Awaited& awaited) {
   ProgressLines progress(runtime);
-  const auto step = [&](const json::value& cluster) -> Result<bool> {
-    DRUMLIN_ASSIGN(const bool done, awaited(cluster));
+  const auto step = [&](const AnyAnswer& answer) -> Result<bool> {
+    DRUMLIN_ASSIGN(const bool done, awaited(answer));
+    const schema::Cluster cluster = answer;
     if (done) {
-      fmt::print("{}", warnings_of(cluster));
-    } else if (count_in(cluster, "moves_left") == 0) {
-      progress.show(progress_of_slots(cluster) + removal_waits(cluster) + warnings_of(cluster));
+      fmt::print("{}", warning_lines(cluster.warnings));
+    } else if (cluster.moves_left == 0) {
+      progress.show(progress_of_slots(cluster) + removal_waits(cluster) +
+                    warning_lines(cluster.warnings));
     } else {
-      progress.show(progress_of_moves(cluster) + "\n" + progress_of_slots(cluster) +
-                    warnings_of(cluster));
+      progress.show(progress_of_shards(cluster) + "\n" + progress_of_slots(cluster) +
+                    warning_lines(cluster.warnings));
     }
     return done;
   };
@@ -118,7 +111,7 @@ int send_request(Runtime& runtime, const Settings& settings, std::string_view me
     fmt::print("{}", *answer);
     return 0;
   }
-  const Status done = report(runtime, json::parse(*answer));
+  const Status done = report(runtime, {json::parse(*answer)});
   return done.ok() ? 0 : print_error(done);
 }
 
@@ -135,7 +128,7 @@ bool print_cost(const json::value& answer) {
 struct ClusterCommand {
   std::string method;
   std::string target;
-  std::function<void(const json::value&)> accepted;
+  std::function<void(const AnyAnswer&)> accepted;
   Awaited awaited = nullptr;
   std::string finished = {};
   bool costly = false;
@@ -143,7 +136,7 @@ struct ClusterCommand {
 
 int run_cluster_command(const Settings& settings, const ClusterCommand& command,
                         ClusterOutput output) {
-  const auto report = [&](Runtime& runtime, const json::value& answer) -> Status {
+  const auto report = [&](Runtime& runtime, const AnyAnswer& answer) -> Status {
     command.accepted(answer);
     if (!command.awaited || output.no_wait) return {};
     DRUMLIN_TRY(await_cluster(runtime, settings, command.awaited));
@@ -155,16 +148,16 @@ int run_cluster_command(const Settings& settings, const ClusterCommand& command,
   return run_request(settings, command.method, command.target, output.json, report);
 }
 
-std::function<void(const json::value&)> saying(std::string line) {
-  return [line = std::move(line)](const json::value& /*cluster*/) { fmt::print("{}\n", line); };
+std::function<void(const AnyAnswer&)> saying(std::string line) {
+  return [line = std::move(line)](const AnyAnswer& /*cluster*/) { fmt::print("{}\n", line); };
 }
 
 }  // namespace
 
-std::string warnings_of(ObjectRef answer) {
+std::string warning_lines(const schema::Strings& warnings) {
   std::string out;
-  for (const json::value& warning : answer.object.at("warnings").as_array())
-    out += "Warning: " + std::string(warning.as_string()) + "\n";
+  for (const std::string& warning : warnings)
+    out += "Warning: " + warning + "\n";
   return out;
 }
 
@@ -181,9 +174,8 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
       target + (target.find('?') == std::string::npos ? "?" : "&") + "dry-run";
   if (output.dry_run) {
     return run_request(
-        settings, method, estimate, output.json,
-        [](Runtime& /*runtime*/, const json::value& answer) {
-          if (!print_cost(answer))
+        settings, method, estimate, output.json, [](Runtime& /*runtime*/, const AnyAnswer& answer) {
+          if (!print_cost(answer.value))
             fmt::print("This loses no data, and the cluster survives as much as now.\n");
           fmt::print("Nothing was changed.\n");
           return Status();
@@ -208,7 +200,7 @@ Status await_answer(Runtime& runtime, const Settings& settings, std::string_view
     const auto answer = ask_api(runtime, settings, "GET", target);
     if (!answer.ok() && runtime.clock().now() >= give_up) return answer.status();
     if (answer.ok()) {
-      DRUMLIN_ASSIGN(const bool done, awaited(json::parse(*answer)));
+      DRUMLIN_ASSIGN(const bool done, awaited({json::parse(*answer)}));
       if (done) return {};
       give_up = after(runtime.clock(), kNodeTimeout);
     }
@@ -224,12 +216,11 @@ void ProgressLines::show(const std::string& lines) {
   next_ = after(runtime_.clock(), kProgressInterval);
 }
 
-std::string progress_of_moves(const json::value& cluster) {
-  const uint64_t seconds = count_in(cluster, "seconds_left");
-  if (count_in(cluster, "moves_left") == 0) return "No shard is moving.";
+std::string progress_of_moves(const schema::MoveBacklog& left) {
+  const uint64_t seconds = left.seconds_left;
+  if (left.moves_left == 0) return "No shard is moving.";
   return fmt::format(
-      "{} shards to move, {} to copy, about {}", count_in(cluster, "moves_left"),
-      format_bytes(count_in(cluster, "bytes_left")),
+      "{} shards to move, {} to copy, about {}", left.moves_left, format_bytes(left.bytes_left),
       seconds < 120 ? fmt::format("{} s", seconds) : fmt::format("{} min", seconds / 60));
 }
 
@@ -238,8 +229,8 @@ int run_admin_cluster(const Settings& settings, bool json) {
 }
 
 int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
-  const auto print = [](const json::value& answer) {
-    Endpoint member = Endpoint::parse(text_in(answer, "join")).value();
+  const auto print = [](const schema::JoinToken& answer) {
+    Endpoint member = Endpoint::parse(answer.join).value();
     if (node::is_wildcard(member.host)) member.host = "THIS_HOST";
     if (node::is_loopback(member.host))
       fmt::print("This node listens on loopback: set node.listen before other machines join.\n");
@@ -247,22 +238,22 @@ int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json) {
         "One node can join with this token, within {} s. Give a service the two values below as "
         "cluster.join and cluster.token. Start any other node with its --config FILE, or with "
         "--data DIR --listen ADDRESS, and:\n  drumlin server --join {} --token {}\n",
-        count_in(answer, "lifetime_s"), member.to_string(), text_in(answer, "token"));
+        answer.lifetime_s, member.to_string(), answer.token);
   };
   return run_cluster_command(
       settings, {"POST", fmt::format("/v1/cluster/tokens?lifetime={}", lifetime_s), print}, {json});
 }
 
 int run_admin_drain(const Settings& settings, uint64_t node, ClusterOutput output) {
-  const Awaited is_empty = [node](const json::value& cluster) -> Result<bool> {
-    for (const json::value& each : cluster.at("nodes").as_array()) {
-      if (count_in(each, "id") != node) continue;
-      if (text_in(each, "state") != "draining")
+  const Awaited is_empty = [node](const schema::Cluster& cluster) -> Result<bool> {
+    for (const schema::ClusterNode& each : cluster.nodes) {
+      if (each.id != node) continue;
+      if (each.state != "draining")
         return Status(Code::kAborted, fmt::format("node {} was resumed meanwhile", node));
       // The slots of a shard are unknown until its leader has counted them.
-      return count_in(each, "replicas") == 0 && optional_count(each, "slots") == 0 &&
-             coding_count_in(cluster, "uncounted_shards") == 0 &&
-             !each.as_object().contains("removal_waits");
+      return each.replicas == 0 && each.slots == 0 &&
+             (!cluster.coding || cluster.coding->uncounted_shards == 0U) &&
+             each.removal_waits.empty();
     }
     return true;
   };
@@ -293,8 +284,8 @@ int run_admin_remove(const Settings& settings, uint64_t node, bool json) {
 }
 
 int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput output) {
-  const auto print = [count](const json::value& cluster) {
-    fmt::print("Copies of each shard from now on: {}.\n", count_in(cluster, "copies"));
+  const auto print = [count](const schema::Cluster& cluster) {
+    fmt::print("Copies of each shard from now on: {}.\n", cluster.copies);
     if (count == 1) fmt::print("With one copy, the loss of any disk loses data.\n");
   };
   return run_cluster_command(settings,
@@ -305,12 +296,9 @@ int run_admin_replicas(const Settings& settings, uint64_t count, ClusterOutput o
 
 int run_admin_move(const Settings& settings, uint64_t shard, uint64_t from, uint64_t to,
                    ClusterOutput output) {
-  const Awaited has_moved = [shard, to](const json::value& cluster) -> Result<bool> {
-    const bool moving = std::ranges::any_of(
-        cluster.at("moving").as_array(),
-        [&](const json::value& move) { return count_in(move, "shard") == shard; });
-    const auto& holders = cluster.at("shards").at(shard).at("holders").as_array();
-    if (moving || std::ranges::count(holders, json::value(to)) > 0) return !moving;
+  const Awaited has_moved = [shard, to](const schema::Cluster& cluster) -> Result<bool> {
+    const bool moving = std::ranges::count(cluster.moving, shard, &schema::Move::shard) > 0;
+    if (moving || cluster.shards.at(shard).holders.contains(NodeId(to))) return !moving;
     return Status(Code::kAborted,
                   fmt::format("the move was cancelled: node {} is down, full or drained", to));
   };

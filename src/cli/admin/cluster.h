@@ -19,11 +19,10 @@ struct ClusterOutput {
   bool dry_run = false;  // only says what the change would cost
 };
 
-// A line for each item of the member "warnings".
-std::string warnings_of(ObjectRef answer);
+std::string warning_lines(const schema::Strings& warnings);
 
 // Sends the request. With `json` it prints the answer, and else passes it to `report`.
-using ReportAnswer = std::function<Status(Runtime&, const json::value&)>;
+using ReportAnswer = std::function<Status(Runtime&, const AnyAnswer&)>;
 int run_request(const Settings& settings, std::string_view method, const std::string& target,
                 bool json, const ReportAnswer& report);
 // The same for a change that may have a cost, which it prints before it sends the request.
@@ -31,7 +30,7 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
                        ClusterOutput output, const ReportAnswer& report);
 
 // Whether the awaited state is reached. An error ends the wait.
-using Awaited = std::function<Result<bool>(const json::value& answer)>;
+using Awaited = std::function<Result<bool>(const AnyAnswer& answer)>;
 // Gets `target` at intervals, also across a restart of the node. Yields.
 Status await_answer(Runtime& runtime, const Settings& settings, std::string_view target,
                     Duration interval, const Awaited& awaited);
@@ -48,8 +47,7 @@ class ProgressLines {
   Instant next_{};
 };
 
-// A line from the fields moves_left, bytes_left and seconds_left.
-std::string progress_of_moves(const json::value& cluster);
+std::string progress_of_moves(const schema::MoveBacklog& left);
 
 int run_admin_cluster(const Settings& settings, bool json);
 int run_admin_token(const Settings& settings, uint64_t lifetime_s, bool json);

@@ -17,35 +17,33 @@ constexpr Duration kCodingPoll = 500ms;
 constexpr Duration kMinHurryPause = 5s;
 constexpr Duration kMaxHurryPause = 60s;
 
-std::string cost_text(const json::value& coding) {
-  if (count_in(coding, "object_bytes") == 0) return "nothing is stored";
-  return fmt::format("{} take {}, or {:.2f} per byte",
-                     format_bytes(count_in(coding, "object_bytes")),
-                     format_bytes(count_in(coding, "stored_bytes")),
-                     coding.at("cost_per_byte").to_number<double>());
+std::string cost_text(const schema::Coding& coding) {
+  if (coding.object_bytes == 0) return "nothing is stored";
+  return fmt::format("{} take {}, or {:.2f} per byte", format_bytes(coding.object_bytes),
+                     format_bytes(coding.stored_bytes), coding.cost_per_byte);
 }
 
-std::string bodies_text(const json::value& coding, const std::string& kind) {
-  return fmt::format("{} bodies, {}", count_in(coding, kind + "_bodies"),
-                     format_bytes(count_in(coding, kind + "_bytes")));
+std::string bodies_text(uint64_t bodies, uint64_t bytes) {
+  return fmt::format("{} bodies, {}", bodies, format_bytes(bytes));
 }
 
-void print_scheme(const json::value& coding) {
-  fmt::print("Erasure coding is {}.\n", text_in(coding, "scheme"));
-  for (const json::value& note : coding.at("notes").as_array())
-    fmt::print("{}\n", std::string_view(note.as_string()));
+void print_scheme(const schema::Coding& coding) {
+  fmt::print("Erasure coding is {}.\n", coding.scheme);
+  for (const std::string& note : coding.notes.value())
+    fmt::print("{}\n", note);
 }
 
-void print_coding_state(const json::value& coding) {
+void print_coding_state(const schema::Coding& coding) {
   fmt::print("objects:    {}\ncoded:      {}\nto convert: {}\n", cost_text(coding),
-             bodies_text(coding, "coded"), bodies_text(coding, "backlog"));
-  if (count_in(coding, "fragments_to_restore") + count_in(coding, "moving_slots") > 0) {
-    fmt::print("to restore: {} fragments; {} slots are moving\n",
-               count_in(coding, "fragments_to_restore"), count_in(coding, "moving_slots"));
+             bodies_text(coding.coded_bodies, coding.coded_bytes),
+             bodies_text(coding.backlog_bodies, coding.backlog_bytes));
+  if (coding.fragments_to_restore + coding.moving_slots > 0) {
+    fmt::print("to restore: {} fragments; {} slots are moving\n", coding.fragments_to_restore,
+               coding.moving_slots);
   }
-  if (const uint64_t shards = count_in(coding, "uncounted_shards"); shards > 0)
+  if (const uint64_t shards = coding.uncounted_shards.value(); shards > 0)
     fmt::print("{} shards have not counted yet, so these numbers may be too low.\n", shards);
-  fmt::print("{}", warnings_of(coding));
+  fmt::print("{}", warning_lines(coding.warnings.value()));
 }
 
 // Follows the conversion until no body is left. It asks for it again when nothing progresses: a
@@ -58,19 +56,19 @@ class Conversion {
         progress_(runtime),
         progressed_at_(runtime.clock().now()) {}
 
-  Result<bool> is_done(const json::value& coding) {
-    const uint64_t uncounted = count_in(coding, "uncounted_shards");
-    if (uncounted == 0 && count_in(coding, "backlog_bodies") == 0) {
+  Result<bool> is_done(const schema::Coding& coding) {
+    const uint64_t uncounted = coding.uncounted_shards.value();
+    if (uncounted == 0 && coding.backlog_bodies == 0) {
       fmt::print("All large bodies are converted.\n");
       print_coding_state(coding);
       return true;
     }
     progress_.show(fmt::format(
-        "to convert: {}{}\n{}", bodies_text(coding, "backlog"),
+        "to convert: {}{}\n{}", bodies_text(coding.backlog_bodies, coding.backlog_bytes),
         uncounted == 0 ? "" : fmt::format("; {} shards have not counted yet", uncounted),
-        warnings_of(coding)));
+        warning_lines(coding.warnings.value())));
     const Instant now = runtime_.clock().now();
-    const uint64_t backlog = count_in(coding, "backlog_bytes");
+    const uint64_t backlog = coding.backlog_bytes;
     if (backlog < backlog_ || uncounted < uncounted_) progressed_at_ = now;
     backlog_ = backlog;
     uncounted_ = uncounted;
@@ -92,15 +90,14 @@ class Conversion {
   uint64_t uncounted_ = 0;
 };
 
-std::string drives_in_status(const json::array& drives) {
+std::string drives_in_status(const std::vector<schema::Drive>& drives) {
   std::map<std::string, size_t> states;
   uint64_t free = 0;
   uint64_t total = 0;
-  for (const json::value& drive : drives) {
-    ++states[text_in(drive, "state")];
-    if (!drive.as_object().contains("free_bytes")) continue;
-    free += count_in(drive, "free_bytes");
-    total += count_in(drive, "total_bytes");
+  for (const schema::Drive& drive : drives) {
+    ++states[drive.state];
+    free += drive.free_bytes.value_or(0);
+    total += drive.total_bytes.value_or(0);
   }
   std::string out = "data drives:";
   for (const auto& [state, number] : states)
@@ -114,11 +111,10 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
                      ClusterOutput output) {
   std::string query = now ? "?now" : "";
   if (!scheme.empty()) query += (now ? "&scheme=" : "?scheme=") + percent_encode(scheme);
-  const auto report = [&](Runtime& runtime, const json::value& coding) -> Status {
+  const auto report = [&](Runtime& runtime, const schema::Coding& coding) -> Status {
     print_scheme(coding);
     const bool unused =
-        text_in(coding, "scheme") == "off" &&
-        count_in(coding, "coded_bodies") + count_in(coding, "uncounted_shards") == 0;
+        coding.scheme == "off" && coding.coded_bodies + coding.uncounted_shards.value() == 0;
     if (query.empty() || (unused && !now)) {
       print_coding_state(coding);
     } else if (!now || output.no_wait) {
@@ -126,7 +122,7 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
     } else {
       Conversion conversion(runtime, settings);
       return await_answer(runtime, settings, "/v1/coding", kCodingPoll,
-                          [&](const json::value& state) { return conversion.is_done(state); });
+                          [&](const schema::Coding& state) { return conversion.is_done(state); });
     }
     return {};
   };
@@ -135,14 +131,12 @@ int run_admin_coding(const Settings& settings, const std::string& scheme, bool n
   return run_request(settings, now ? "POST" : "GET", "/v1/coding" + query, output.json, report);
 }
 
-std::string capacity_in_status(const json::value& status) {
-  std::string out;
-  if (const json::value* const drives = status.as_object().if_contains("drives"))
-    out += drives_in_status(drives->as_array());
-  if (const json::value* const coding = status.as_object().if_contains("coding")) {
+std::string capacity_in_status(const schema::NodeStatus& status) {
+  std::string out = status.drives.empty() ? "" : drives_in_status(status.drives);
+  if (const std::optional<schema::Coding>& coding = status.coding) {
     out += fmt::format("erasure coding {}, in the shards led here: {}; to convert: {}\n",
-                       text_in(*coding, "scheme"), cost_text(*coding),
-                       bodies_text(*coding, "backlog"));
+                       coding->scheme, cost_text(*coding),
+                       bodies_text(coding->backlog_bodies, coding->backlog_bytes));
   }
   return out;
 }

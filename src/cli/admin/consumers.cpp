@@ -17,18 +17,17 @@ std::string shown_field(ObjectRef of, std::string_view name) {
 }  // namespace
 
 int run_admin_consumers(const Settings& settings, bool as_json) {
-  return ask_and_print(settings, {"GET", "/v1/consumers"}, as_json, [](const json::object& all) {
-    constexpr std::string_view kRow = "{:<28} {:<8} {:<20} {:>10} {:>10} {:>7}  {}\n";
-    fmt::print(kRow, "bucket", "kind", "name", "lag", "oldest", "leased", "last error");
-    for (const json::value& each : all.at("consumers").as_array()) {
-      const std::string bucket = shown_field(each, "bucket");
-      fmt::print(kRow, bucket.empty() ? shown_field(each, "namespace") + " (kv)" : bucket,
-                 shown_field(each, "kind"), shown_field(each, "name"), shown_field(each, "lag"),
-                 fmt::format("{} s", each.at("lag_ms").to_number<int64_t>() / 1000),
-                 shown_field(each, "leased") + "/" + shown_field(each, "partitions"),
-                 shown_field(each, "error"));
-    }
-  });
+  return ask_and_print(
+      settings, {"GET", "/v1/consumers"}, as_json, [](const schema::ConsumerList& all) {
+        constexpr std::string_view kRow = "{:<28} {:<8} {:<20} {:>10} {:>10} {:>7}  {}\n";
+        fmt::print(kRow, "bucket", "kind", "name", "lag", "oldest", "leased", "last error");
+        for (const schema::Consumer& each : all.consumers) {
+          fmt::print(
+              kRow, each.bucket.empty() ? each.namespace_ + " (kv)" : each.bucket, each.kind,
+              transfer::printable(each.name), each.lag, fmt::format("{} s", each.lag_ms / 1000),
+              fmt::format("{}/{}", each.leased, each.partitions), transfer::printable(each.error));
+        }
+      });
 }
 
 int run_admin_undelivered(const Settings& settings, const UndeliveredCommand& command) {

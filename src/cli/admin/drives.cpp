@@ -23,35 +23,33 @@ Settings with_time_for_listing(Settings settings) {
   return settings;
 }
 
-std::string bytes_or_dash(const json::value& drive, std::string_view name) {
-  return drive.as_object().contains(name) ? format_bytes(count_in(drive, name)) : "-";
+std::string bytes_or_dash(std::optional<uint64_t> bytes) {
+  return bytes ? format_bytes(*bytes) : "-";
 }
 
-void print_drives(const json::object& node) {
+void print_drives(const schema::DriveList& node) {
   constexpr std::string_view kRow = "{:<16}  {:<10} {:>9} {:>10} {:>10} {:>10}  {}\n";
   fmt::print(kRow, "drive", "state", "files", "in files", "free", "size", "path");
-  for (const json::value& drive : node.at("drives").as_array()) {
-    const std::string id = drive.at("system").as_bool() ? "system" : text_in(drive, "id");
-    fmt::print(kRow, id.empty() ? "-" : id, text_in(drive, "state"),
-               drive.as_object().contains("files") ? std::to_string(count_in(drive, "files")) : "-",
-               bytes_or_dash(drive, "file_bytes"), bytes_or_dash(drive, "free_bytes"),
-               bytes_or_dash(drive, "total_bytes"), text_in(drive, "path"));
+  for (const schema::Drive& drive : node.drives) {
+    const std::string id = drive.system ? "system" : drive.id;
+    fmt::print(kRow, id.empty() ? "-" : id, drive.state,
+               drive.files ? std::to_string(*drive.files) : "-", bytes_or_dash(drive.file_bytes),
+               bytes_or_dash(drive.free_bytes), bytes_or_dash(drive.total_bytes), drive.path);
   }
-  if (node.at("moving_files").as_bool()) fmt::print("Files are moving between the drives.\n");
-  if (node.at("refilling").as_bool())
+  if (node.moving_files) fmt::print("Files are moving between the drives.\n");
+  if (node.refilling)
     fmt::print(
         "The node looks for copies and fragments that it lacks, and gets them from other nodes.\n");
-  if (const uint64_t bodies = count_in(node, "bodies_in_segments"); bodies > 0)
+  if (const uint64_t bodies = node.bodies_in_segments; bodies > 0)
     fmt::print("{} large bodies are still to move from segments to files.\n", bodies);
-  fmt::print("{}", warnings_of(node));
+  fmt::print("{}", warning_lines(node.warnings));
 }
 
 // Null: the node has no drive with this value in that field, and in that state if one is given.
-const json::value* find_drive(const json::value& node, std::string_view field,
-                              std::string_view value, std::string_view state = {}) {
-  for (const json::value& drive : node.at("drives").as_array()) {
-    if (text_in(drive, field) == value && (state.empty() || text_in(drive, "state") == state))
-      return &drive;
+const schema::Drive* find_drive(const schema::DriveList& node, std::string schema::Drive::*field,
+                                std::string_view value, std::string_view state = {}) {
+  for (const schema::Drive& drive : node.drives) {
+    if (drive.*field == value && (state.empty() || drive.state == state)) return &drive;
   }
   return nullptr;
 }
@@ -62,10 +60,10 @@ class DriveRemoval {
   DriveRemoval(Runtime& runtime, const Settings& settings, std::string id)
       : runtime_(runtime), settings_(settings), id_(std::move(id)), progress_(runtime) {}
 
-  Result<bool> is_done(const json::value& node) {
-    const json::value* const drive = find_drive(node, "id", id_);
+  Result<bool> is_done(const schema::DriveList& node) {
+    const schema::Drive* const drive = find_drive(node, &schema::Drive::id, id_);
     if (drive == nullptr) return true;
-    const std::string state = text_in(*drive, "state");
+    const std::string state = drive->state;
     if (state == "active") return Status(Code::kAborted, "the drive was added again meanwhile");
     if (state == "failed" || state == "missing") {
       return Status(
@@ -82,17 +80,17 @@ class DriveRemoval {
  private:
   void show_files() {
     const Instant began = runtime_.clock().now();
-    const auto answer = ask_api(runtime_, settings_, "GET", "/v1/drives?count");
+    const auto answer = ask_node(runtime_, settings_, "GET", "/v1/drives?count");
     const Instant now = runtime_.clock().now();
     count_again_ = now + std::max(kFileCountInterval, (now - began) * kFileCountShare);
     if (!answer.ok()) return;
-    const json::value node = json::parse(*answer);
-    const json::value* const drive = find_drive(node, "id", id_);
-    if (drive == nullptr || !drive->as_object().contains("files")) return;
-    const uint64_t files = count_in(*drive, "files");
+    const schema::DriveList node = *answer;
+    const schema::Drive* const drive = find_drive(node, &schema::Drive::id, id_);
+    if (drive == nullptr || !drive->files) return;
+    const uint64_t files = *drive->files;
     if (std::exchange(files_, files) != files) moved_at_ = now;
     progress_.show(
-        fmt::format("{} files to move, {}\n{}", files, format_bytes(count_in(*drive, "file_bytes")),
+        fmt::format("{} files to move, {}\n{}", files, bytes_or_dash(drive->file_bytes),
                     now - moved_at_ < kStuckDrive
                         ? ""
                         : "None has moved for a minute: the other drives may be full, or a file "
@@ -108,23 +106,22 @@ class DriveRemoval {
   Instant moved_at_{};
 };
 
-Status finish_removal(Runtime& runtime, const Settings& settings, const json::value& node,
+Status finish_removal(Runtime& runtime, const Settings& settings, const schema::DriveList& node,
                       std::string_view name, bool no_wait) {
   while (name.size() > 1 && name.ends_with('/'))
     name.remove_suffix(1);
-  const json::value* const drive =
-      find_drive(node, name.starts_with('/') ? "path" : "id", name, "draining");
+  const schema::Drive* const drive = find_drive(
+      node, name.starts_with('/') ? &schema::Drive::path : &schema::Drive::id, name, "draining");
   if (drive == nullptr) {
     fmt::print(
         "The drive is removed. Its files are rebuilt if other nodes have their bodies. Keep it "
         "until they are:\n`drumlin admin drive add --adopt PATH` takes its files back.\n");
   } else {
-    fmt::print("{0} is being emptied; `drumlin admin drive add {0}` undoes that.\n",
-               text_in(*drive, "path"));
+    fmt::print("{0} is being emptied; `drumlin admin drive add {0}` undoes that.\n", drive->path);
     if (no_wait) return {};
-    DriveRemoval removal(runtime, settings, text_in(*drive, "id"));
+    DriveRemoval removal(runtime, settings, drive->id);
     DRUMLIN_TRY(await_answer(runtime, settings, "/v1/drives", kDrivePoll,
-                             [&](const json::value& now) { return removal.is_done(now); }));
+                             [&](const schema::DriveList& now) { return removal.is_done(now); }));
     fmt::print("The drive is empty and removed.\n");
   }
   fmt::print("Unless another drive takes its place, take its path out of storage.drives.\n");
@@ -141,13 +138,12 @@ int run_admin_drive_add(const Settings& settings, const std::string& path, bool 
   const std::string target = "/v1/drives?path=" + percent_encode(path) + (adopt ? "&adopt" : "");
   return run_request(
       adopt ? with_time_for_listing(settings) : settings, "POST", target, json,
-      [&](Runtime& /*runtime*/, const json::value& node) {
-        fmt::print("Node {} uses {} from now on, also after restarts.\n{}{}",
-                   count_in(node, "node"), path,
+      [&](Runtime& /*runtime*/, const schema::DriveList& node) {
+        fmt::print("Node {} uses {} from now on, also after restarts.\n{}{}", node.node, path,
                    adopt ? "Its files restore what the cluster lacks, and are deleted only when "
                            "their shards confirm that they are not needed.\n"
                          : "",
-                   warnings_of(node));
+                   warning_lines(node.warnings));
         return Status();
       });
 }
@@ -157,7 +153,7 @@ int run_admin_drive_remove(const Settings& settings, const std::string& drive, b
   const std::string target =
       fmt::format("/v1/drives?drive={}{}", percent_encode(drive), force ? "&force" : "");
   return run_costly_request(with_time_for_listing(settings), "DELETE", target, output,
-                            [&](Runtime& runtime, const json::value& node) {
+                            [&](Runtime& runtime, const schema::DriveList& node) {
                               return finish_removal(runtime, settings, node, drive, output.no_wait);
                             });
 }

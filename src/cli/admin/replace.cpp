@@ -25,24 +25,22 @@ struct Copies {
   bool whole = false;
 };
 
-Copies copies_in(const json::object& all) {
-  const auto wanted = count_in(all, "wanted");
+Copies copies_in(const schema::Copies& all) {
+  const auto wanted = all.wanted;
   uint64_t shards = 0;
   uint64_t whole = 0;
   std::string others;
-  for (const auto& [key, value] : all.at("shards").as_object()) {
-    const auto count = value.to_number<uint64_t>();
+  for (const auto& [key, count] : all.shards) {
     shards += count;
     if (key == std::to_string(wanted)) {
       whole = count;
     } else if (key == "0") {
       others += fmt::format("; {} without a leader", count);
     } else {
-      others += fmt::format("; {} with {}", count,
-                            key == "1" ? "one copy" : std::string(key) + " copies");
+      others += fmt::format("; {} with {}", count, key == "1" ? "one copy" : key + " copies");
     }
   }
-  const bool complete = optional_count(all, "incomplete") == 0;
+  const bool complete = all.incomplete == 0;
   if (whole == shards && !complete) others = "; shard 0 waits for its further copies";
   return {fmt::format("{} of {} shards have {} good copies{}", whole, shards, wanted, others),
           whole == shards && complete};
@@ -51,7 +49,7 @@ Copies copies_in(const json::object& all) {
 int follow(Runtime& runtime, const Settings& settings) {
   std::string last;
   for (;;) {
-    const auto answer = ask_json(runtime, settings, "GET", "/v1/copies");
+    const auto answer = ask_node(runtime, settings, "GET", "/v1/copies");
     if (!answer.ok()) return print_error(answer.status());
     const Copies now = copies_in(*answer);
     if (now.line != last) fmt::print("{}\n", now.line);
@@ -62,17 +60,17 @@ int follow(Runtime& runtime, const Settings& settings) {
   }
 }
 
-void print_cost(const json::object& answer, const std::string& names, bool dry_run) {
-  const uint64_t one_copy = optional_count(answer, "one_copy");
+void print_cost(const schema::Replacement& answer, const std::string& names, bool dry_run) {
+  const uint64_t one_copy = answer.one_copy;
   fmt::print(
       "The old disk of node {} {}. It had copies of {}; of these {} one good copy left, and {} "
       "none.\n",
       names, dry_run ? "would be refused for good" : "is refused from now on",
-      node::health::counted(optional_count(answer, "shards"), "shard", "shards"),
-      node::health::counted(one_copy, "has", "have"), optional_count(answer, "no_copy"));
-  if (const std::string_view loss = optional_text(answer, "loss"); !loss.empty())
+      node::health::counted(answer.shards, "shard", "shards"),
+      node::health::counted(one_copy, "has", "have"), answer.no_copy);
+  if (const std::string_view loss = answer.loss; !loss.empty())
     fmt::print("{}:\n{}", dry_run ? "It would give up" : "Given up", loss);
-  if (const uint64_t bodies = optional_count(answer, "unreadable_bodies")) {
+  if (const uint64_t bodies = answer.unreadable_bodies) {
     fmt::print(
         "{} too few fragments on the drives that are in use; `drumlin admin verify` names their "
         "objects. Keep the data drives of node {}, and add them with `drumlin admin drive add "
@@ -86,15 +84,16 @@ int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flag
       fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "",
                   fmt::join(flags.nodes, ","), flags.accept_loss ? "&accept-loss" : "");
   const auto answer =
-      ask_json(runtime, with_long_timeout(settings), flags.dry_run ? "GET" : "POST", target);
+      ask_node(runtime, with_long_timeout(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
   const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and node "));
-  print_cost(*answer, names, flags.dry_run);
+  const schema::Replacement replaced = *answer;
+  print_cost(replaced, names, flags.dry_run);
   if (flags.dry_run) {
     fmt::print("Nothing was changed.\n");
     return 0;
   }
-  if (const uint64_t restarted = optional_count(*answer, "restarted")) {
+  if (const uint64_t restarted = replaced.restarted) {
     fmt::print(
         "{} without a majority now run on the remaining nodes. If these are enough, they get all "
         "copies, and `drumlin admin drain` and `remove` then remove each lost node. Or, to keep "
@@ -115,10 +114,11 @@ int recover(Runtime& runtime, const Settings& settings, const std::vector<uint32
             bool accept_loss) {
   for (const uint32_t shard : shards) {
     const auto answer =
-        ask_json(runtime, with_long_timeout(settings), accept_loss ? "POST" : "GET",
+        ask_node(runtime, with_long_timeout(settings), accept_loss ? "POST" : "GET",
                  fmt::format("/v1/shards/{}/{}", shard, accept_loss ? "accept-loss" : "loss"));
     if (!answer.ok()) return print_error(answer.status());
-    const std::string_view loss = optional_text(*answer, "loss");
+    const schema::AcceptedLoss accepted = *answer;
+    const std::string& loss = accepted.loss;
     fmt::print("{}", loss);
     if (loss.empty()) fmt::print("shard {} goes on without what it has lost on this node\n", shard);
   }

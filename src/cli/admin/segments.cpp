@@ -12,89 +12,74 @@ namespace {
 
 constexpr Duration kLookAtSegments = 200ms;
 
-// As it is counted now. The bytes of a segment that came since then are all taken for needed.
-struct Segment {
-  std::string file;
-  uint64_t bytes = 0;
-  uint64_t live = 0;
-  uint64_t waste() const { return bytes - std::min(bytes, live); }
-  uint64_t waste_percent() const { return bytes == 0 ? 0 : waste() * 100 / bytes; }
-};
-std::vector<Segment> segments_in(const json::object& report) {
-  std::vector<Segment> out;
-  for (const json::value& item : report.at("segments").as_array()) {
-    const json::object& segment = item.as_object();
-    const uint64_t bytes = count_in(segment, "bytes");
-    const json::value& live = segment.at("live_bytes");
-    out.push_back(
-        {text_in(segment, "file"), bytes, live.is_null() ? bytes : live.to_number<uint64_t>()});
-  }
-  return out;
+// The bytes of a segment that came since the count are all taken for needed.
+uint64_t live_bytes_of(const schema::Segment& segment) {
+  return segment.live_bytes.value_or(segment.bytes);
 }
 
-Status failure_in(const json::object& report) {
-  const json::string& failed = report.at("failed").as_string();
-  if (failed.empty()) return {};
-  return {Code::kUnavailable, "the node has given up: " + std::string(failed)};
+Status failure_in(const schema::SegmentReport& report) {
+  if (report.failed.empty()) return {};
+  return {Code::kUnavailable, "the node has given up: " + report.failed};
 }
 
-Result<json::object> count(Runtime& runtime, const Settings& settings) {
-  DRUMLIN_ASSIGN(json::object report, ask_json(runtime, settings, "GET", "/v1/segments"));
-  const uint64_t before = count_in(report, "counts");
+Result<schema::SegmentReport> count(Runtime& runtime, const Settings& settings) {
+  DRUMLIN_ASSIGN(schema::SegmentReport report, ask_node(runtime, settings, "GET", "/v1/segments"));
+  const uint64_t before = report.counts;
   RestartDetector node;
-  DRUMLIN_TRY(node.check(count_in(report, "boot")));
-  DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "POST", "/v1/segments/count"));
-  while (count_in(report, "counts") == before) {
+  DRUMLIN_TRY(node.check(report.boot));
+  DRUMLIN_ASSIGN(report, ask_node(runtime, settings, "POST", "/v1/segments/count"));
+  while (report.counts == before) {
     DRUMLIN_TRY(failure_in(report));
     DRUMLIN_TRY(runtime.sleep_for(kLookAtSegments));
-    DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "GET", "/v1/segments"));
-    DRUMLIN_TRY(node.check(count_in(report, "boot")));
+    DRUMLIN_ASSIGN(report, ask_node(runtime, settings, "GET", "/v1/segments"));
+    DRUMLIN_TRY(node.check(report.boot));
   }
   return report;
 }
 
-void print(const std::vector<Segment>& segments, uint64_t least_waste_percent) {
+void print(const std::vector<schema::Segment>& segments, uint64_t least_waste_percent) {
   uint64_t bytes = 0;
   uint64_t waste = 0;
   fmt::print("{:<24} {:>14} {:>14} {:>7}\n", "file", "bytes", "needed", "waste");
-  for (const Segment& segment : segments) {
-    if (segment.waste_percent() < least_waste_percent) continue;
-    fmt::print("{:<24} {:>14} {:>14} {:>6}%\n", segment.file, segment.bytes, segment.live,
-               segment.waste_percent());
+  for (const schema::Segment& segment : segments) {
+    const uint64_t dead = segment.bytes - std::min(segment.bytes, live_bytes_of(segment));
+    const uint64_t percent = segment.bytes == 0 ? 0 : dead * 100 / segment.bytes;
+    if (percent < least_waste_percent) continue;
+    fmt::print("{:<24} {:>14} {:>14} {:>6}%\n", segment.file, segment.bytes, live_bytes_of(segment),
+               percent);
     bytes += segment.bytes;
-    waste += segment.waste();
+    waste += dead;
   }
   fmt::print("{} bytes, {} of them are of objects that are gone\n", bytes, waste);
 }
 
 Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percent) {
-  DRUMLIN_ASSIGN(json::object report, ask_json(runtime, settings, "GET", "/v1/segments"));
+  DRUMLIN_ASSIGN(schema::SegmentReport report, ask_node(runtime, settings, "GET", "/v1/segments"));
   RestartDetector node;
-  DRUMLIN_TRY(node.check(count_in(report, "boot")));
-  const uint64_t moved_before = count_in(report, "moved_bytes");
+  DRUMLIN_TRY(node.check(report.boot));
+  const uint64_t moved_before = report.moved_bytes;
   uint64_t before = 0;
-  for (const Segment& segment : segments_in(report))
+  for (const schema::Segment& segment : report.segments)
     before += segment.bytes;
   const auto target = fmt::format("/v1/segments/compact?waste={}", waste_percent);
-  DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "POST", target));
+  DRUMLIN_ASSIGN(report, ask_node(runtime, settings, "POST", target));
   uint64_t moved = 0;
-  while (report.at("compacting").as_bool()) {
-    moved = count_in(report, "moved_bytes") - moved_before;
-    fmt::print(stderr, "\r{} segments, {} MiB moved", report.at("segments").as_array().size(),
-               moved >> 20);
+  while (report.compacting) {
+    moved = report.moved_bytes - moved_before;
+    fmt::print(stderr, "\r{} segments, {} MiB moved", report.segments.size(), moved >> 20);
     std::fflush(stderr);
     DRUMLIN_TRY(runtime.sleep_for(kLookAtSegments));
-    DRUMLIN_ASSIGN(report, ask_json(runtime, settings, "GET", "/v1/segments"));
-    DRUMLIN_TRY(node.check(count_in(report, "boot")));
+    DRUMLIN_ASSIGN(report, ask_node(runtime, settings, "GET", "/v1/segments"));
+    DRUMLIN_TRY(node.check(report.boot));
   }
   fmt::print(stderr, "\n");
   DRUMLIN_TRY(failure_in(report));
   uint64_t after = 0;
-  for (const Segment& segment : segments_in(report))
+  for (const schema::Segment& segment : report.segments)
     after += segment.bytes;
   fmt::print("{} bytes in segments before, {} after; {} were moved\n", before, after,
-             count_in(report, "moved_bytes") - moved_before);
-  const uint64_t stay = count_in(report, "passed_over");
+             report.moved_bytes - moved_before);
+  const uint64_t stay = report.passed_over;
   if (stay == 0) return {};
   return {Code::kUnavailable,
           fmt::format("{} of them hold damaged values and stay as they are: see `drumlin admin "
@@ -106,11 +91,11 @@ Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percen
 
 int run_admin_segments(const Settings& settings, bool as_json) {
   return run_steps([&](Runtime& runtime) -> Status {
-    DRUMLIN_ASSIGN(const json::object report, count(runtime, settings));
+    DRUMLIN_ASSIGN(const schema::SegmentReport report, count(runtime, settings));
     if (as_json) {
-      fmt::print("{}\n", json::serialize(report));
+      fmt::print("{}", schema::text_of(report));
     } else {
-      print(segments_in(report), 0);
+      print(report.segments, 0);
     }
     return {};
   });
@@ -119,8 +104,8 @@ int run_admin_segments(const Settings& settings, bool as_json) {
 int run_admin_compact(const Settings& settings, uint32_t waste_percent, bool dry_run) {
   return run_steps([&](Runtime& runtime) -> Status {
     if (!dry_run) return compact(runtime, settings, waste_percent);
-    DRUMLIN_ASSIGN(const json::object report, count(runtime, settings));
-    print(segments_in(report), waste_percent);
+    DRUMLIN_ASSIGN(const schema::SegmentReport report, count(runtime, settings));
+    print(report.segments, waste_percent);
     return {};
   });
 }

@@ -29,6 +29,6 @@ int run_admin_site_verify(const Settings& settings, bool json);
 int run_admin_site_lost(const Settings& settings, bool json);
 
 // The lines of `site status`, for the answer of GET /v1/site.
-std::string site_in_words(const json::object& site);
+std::string site_in_words(const schema::Site& site);
 
 }  // namespace drumlin::cli

@@ -4,6 +4,7 @@
 
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "base/text/utc.h"
 #include "cli/admin/buckets.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
@@ -14,35 +15,30 @@ namespace {
 
 constexpr int kWrongFlags = 2;
 
-void print_usage(const json::object& all, bool only_quotas) {
+void print_usage(const schema::UsageReport& all, bool only_quotas) {
   constexpr std::string_view kRow = "{:<10} {:<32} {:>11} {:>11} {:>11} {:>11} {:>11} {:>11}{}\n";
   fmt::print(kRow, "kind", "name", "size", "quota", "objects", "quota", "requests/s", "bytes/s",
              "");
-  const auto cell = [](const json::object& from, std::string_view name) -> std::string {
-    if (!from.contains(name)) return "-";
-    const auto number = count_in(from, name);
-    return name.starts_with("bytes") ? format_bytes(number) : std::to_string(number);
-  };
-  for (const std::string kind : {"tenant", "user", "bucket", "namespace"}) {
-    for (const json::value& row : all.at(kind + "s").as_array()) {
-      const json::object& quota = row.at("quota").as_object();
-      if (only_quotas && quota.empty()) continue;
-      fmt::print(
-          kRow, kind, std::string_view(row.at("name").as_string()), cell(row.as_object(), "bytes"),
-          cell(quota, "bytes"), cell(row.as_object(), "objects"), cell(quota, "objects"),
-          cell(quota, "requests_per_s"), cell(quota, "bytes_per_s"), public_mark(row.as_object()));
+  const auto bytes = [](std::optional<uint64_t> n) { return n ? format_bytes(*n) : "-"; };
+  const auto count = [](std::optional<uint64_t> n) { return n ? std::to_string(*n) : "-"; };
+  for (const auto& [kind, rows] : {std::pair("tenant", &all.tenants),
+                                   {"user", &all.users},
+                                   {"bucket", &all.buckets},
+                                   {"namespace", &all.namespaces}}) {
+    for (const schema::Usage& row : *rows) {
+      const schema::Quota& quota = row.quota;
+      if (only_quotas && quota == schema::Quota()) continue;
+      fmt::print(kRow, kind, row.name, bytes(row.bytes), bytes(quota.bytes), row.objects,
+                 count(quota.objects), count(quota.requests_per_s), bytes(quota.bytes_per_s),
+                 public_mark(row.public_));
     }
   }
-  if (const json::value* const kept = all.if_contains("kept_quotas"); kept && only_quotas) {
-    for (const json::value& row : kept->as_array()) {
-      const json::object& quota = row.at("quota").as_object();
-      fmt::print(kRow, text_in(row, "kind"),
-                 text_in(row, "name") + " (deleted; " + text_in(row, "tenant") + ")", "-",
-                 cell(quota, "bytes"), "-", cell(quota, "objects"), "-", "-", "");
-    }
+  for (const schema::KeptQuota& row : all.kept_quotas) {
+    if (!only_quotas) break;
+    fmt::print(kRow, row.kind, row.name + " (deleted; " + row.tenant + ")", "-",
+               bytes(row.quota.bytes), "-", count(row.quota.objects), "-", "-", "");
   }
-  if (!all.at("counted").as_bool())
-    fmt::print("data from before the last upgrade are still being counted\n");
+  if (!all.counted) fmt::print("data from before the last upgrade are still being counted\n");
 }
 
 }  // namespace
@@ -56,11 +52,12 @@ int run_admin_tenants(const Settings& settings, const std::string& verb, const s
   if (verb == "delete")
     return ask_and_confirm(settings, {"DELETE", "/v1/tenants/" + percent_encode(name, false)},
                            done);
-  return ask_and_print(settings, {"GET", "/v1/tenants"}, as_json, [](const json::object& all) {
-    fmt::print("{:<32} {}\n", "tenant", "created");
-    for (const json::value& each : all.at("tenants").as_array())
-      fmt::print("{:<32} {}\n", text_in(each, "name"), text_in(each, "created"));
-  });
+  return ask_and_print(settings, {"GET", "/v1/tenants"}, as_json,
+                       [](const schema::TenantList& all) {
+                         fmt::print("{:<32} {}\n", "tenant", "created");
+                         for (const schema::Tenant& each : all.tenants)
+                           fmt::print("{:<32} {}\n", each.name, rfc3339(each.created));
+                       });
 }
 
 int run_admin_quota(const Settings& settings, const QuotaCommand& command, bool removes) {
@@ -88,7 +85,7 @@ int run_admin_quota(const Settings& settings, const QuotaCommand& command, bool 
 
 int run_admin_usage(const Settings& settings, bool only_quotas, bool as_json) {
   return ask_and_print(settings, {"GET", "/v1/usage"}, as_json,
-                       [&](const json::object& all) { print_usage(all, only_quotas); });
+                       [&](const schema::UsageReport& all) { print_usage(all, only_quotas); });
 }
 
 }  // namespace drumlin::cli

@@ -7,6 +7,7 @@
 #include "auth/policy/user_policy.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "base/text/utc.h"
 #include "cli/admin/policy.h"
 #include "cli/api_call.h"
 #include "host/host.h"
@@ -14,41 +15,26 @@
 namespace drumlin::cli {
 namespace {
 
-// A node of an earlier release may not send the field.
-std::string text_or_dash(const json::object& object, std::string_view field) {
-  const json::value* const value = object.if_contains(field);
-  return value != nullptr && value->is_string() ? std::string(value->as_string()) : "-";
+std::string names_or_dash(const schema::Strings& names) {
+  return names.empty() ? "-" : join(names, " ");
 }
 
-std::string names_in(const json::object& object, std::string_view field) {
-  std::string out;
-  for (const json::value& name : object.at(field).as_array())
-    out.append(out.empty() ? "" : " ").append(name.as_string());
-  return out.empty() ? "-" : out;
-}
-
-void print_policies(const json::object& answer) {
+void print_policies(const schema::PolicyList& answer) {
   fmt::print("{:<24} {:<28} {:<24} {}\n", "policy", "changed", "users", "groups");
-  for (const json::value& each : answer.at("policies").as_array()) {
-    const json::object& policy = each.as_object();
-    fmt::print("{:<24} {:<28} {:<24} {}\n", text_or_dash(policy, "name"),
-               text_or_dash(policy, "changed"), names_in(policy, "users"),
-               names_in(policy, "groups"));
+  for (const schema::Policy& policy : answer.policies) {
+    fmt::print("{:<24} {:<28} {:<24} {}\n", policy.name,
+               policy.changed ? rfc3339(*policy.changed) : "-", names_or_dash(policy.users),
+               names_or_dash(policy.groups));
   }
 }
 
-void print_groups(const json::object& answer) {
+void print_groups(const schema::GroupList& answer) {
   fmt::print("{:<24} {:<24} {}\n", "group", "policies", "members");
-  for (const json::value& each : answer.at("groups").as_array()) {
-    json::object group = each.as_object();
-    if (const json::value* const inlined = group.if_contains("inline_policies")) {
-      json::array& policies = group.at("policies").as_array();
-      for (const json::value& policy : inlined->as_array())
-        policies.emplace_back(text_or_dash(policy.as_object(), "name") + "(inline)");
-    }
-    const char* const mark = text_or_dash(group, "state") == "disabled" ? " (disabled)" : "";
-    fmt::print("{:<24} {:<24} {}\n", text_or_dash(group, "name") + mark,
-               names_in(group, "policies"), names_in(group, "members"));
+  for (schema::Group group : answer.groups) {
+    for (const schema::InlinePolicy& policy : group.inline_policies)
+      group.policies.push_back(policy.name + "(inline)");
+    fmt::print("{:<24} {:<24} {}\n", group.name + (group.state == "disabled" ? " (disabled)" : ""),
+               names_or_dash(group.policies), names_or_dash(group.members));
   }
 }
 

@@ -7,6 +7,7 @@
 #include "auth/reach/outline.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "base/text/utc.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
 #include "host/host.h"
@@ -59,111 +60,79 @@ Result<ApiRequest> request_of(const UsersCommand& command) {
   return ApiRequest{"POST", target + "/" + command.verb, body};
 }
 
-// Appends the names of a list, each with `mark`. Nodes of earlier releases lack some lists.
-void add_marked_names(const json::value& holder, std::string_view list, std::string_view mark,
-                      std::vector<std::string>& out) {
-  const json::value* const names =
-      holder.is_object() ? holder.get_object().if_contains(list) : nullptr;
-  if (names == nullptr) return;
-  for (const json::value& each : names->as_array())
-    out.push_back(
-        std::string((each.is_object() ? each.at("name") : each).as_string()).append(mark));
-}
-
-std::string rights_in_words(const json::value& user) {
-  const json::value* const sign_in = user.as_object().if_contains("last_sign_in");
+std::string rights_in_words(const schema::User& user) {
   std::vector<std::string> parts;
-  if (const json::value* const identity = user.as_object().if_contains("identity");
-      identity != nullptr && identity->is_string()) {
-    parts.emplace_back(*identity == "role" ? "role" : "single sign-on");
-  }
-  for (const std::string_view list : {"groups", "policies"}) {
-    std::vector<std::string> names;
-    add_marked_names(user, list, "", names);
-    if (list == "policies") add_marked_names(user, "inline_policies", " (inline)", names);
-    if (sign_in != nullptr) add_marked_names(*sign_in, list, " (last sign-in)", names);
+  if (user.identity) parts.emplace_back(user.identity == "role" ? "role" : "single sign-on");
+  const auto add = [&](std::string_view list, schema::Strings names,
+                       const schema::Strings& claimed) {
+    for (const std::string& each : claimed)
+      names.push_back(each + " (last sign-in)");
     if (!names.empty()) parts.push_back(fmt::format("{}: {}", list, fmt::join(names, ", ")));
-  }
-  const json::value* const trust = user.as_object().if_contains("trust_policy");
-  if (trust != nullptr && trust->is_string()) {
-    for (const auto& statement : auth::outline_policy(trust->get_string())) {
-      std::vector<std::string> names;
-      for (const std::string& each : statement.principals)
-        names.push_back(quote_for_terminal(each));
-      parts.push_back(fmt::format("{}: {}{}", statement.effect == "Allow" ? "trusts" : "refuses",
-                                  fmt::join(names, ", "),
-                                  statement.condition.empty() ? "" : " (with a condition)"));
-    }
+  };
+  const schema::SignIn sign_in = user.last_sign_in.value_or(schema::SignIn());
+  schema::Strings policies = user.policies;
+  for (const schema::InlinePolicy& each : user.inline_policies)
+    policies.push_back(each.name + " (inline)");
+  add("groups", user.groups, sign_in.groups);
+  add("policies", policies, sign_in.policies);
+  for (const auto& statement : auth::outline_policy(user.trust_policy.value_or(""))) {
+    std::vector<std::string> names;
+    for (const std::string& each : statement.principals)
+      names.push_back(quote_for_terminal(each));
+    parts.push_back(fmt::format("{}: {}{}", statement.effect == "Allow" ? "trusts" : "refuses",
+                                fmt::join(names, ", "),
+                                statement.condition.empty() ? "" : " (with a condition)"));
   }
   return parts.empty() ? "" : fmt::format("  {}", fmt::join(parts, "; "));
 }
 
-void print_users(const json::array& users) {
+void print_users(const std::vector<schema::User>& users) {
   fmt::print("{:<24} {:<9} {:>4}  {:<28} {:<64}  {}\n", "user", "state", "keys", "created",
              "owner id", "rights");
-  for (const json::value& item : users) {
-    const json::object& user = item.as_object();
-    fmt::print("{:<24} {:<9} {:>4}  {:<28} {}{}\n", text_in(user, "name"), text_in(user, "state"),
-               user.at("keys").as_array().size(), text_in(user, "created"),
-               text_in(user, "owner_id"), rights_in_words(item));
+  for (const schema::User& user : users) {
+    fmt::print("{:<24} {:<9} {:>4}  {:<28} {}{}\n", user.name, user.state, user.keys.size(),
+               rfc3339(user.created), user.owner_id, rights_in_words(user));
   }
 }
 
-// Nodes of earlier releases send fewer fields.
-std::string field_or(const json::object& key, std::string_view field, const char* otherwise) {
-  const json::value* const value = key.if_contains(field);
-  return value != nullptr && value->is_string() && !value->get_string().empty()
-             ? text_in(key, field)
-             : otherwise;
-}
-
-std::string notes_on(const json::object& key) {
-  std::string out;
-  if (!field_or(key, "policy", "").empty() || !optional_list(key, "inherited_policies").empty())
-    out += "  limited by a policy";
-  for (const char* const field : {"name", "description"}) {
-    if (const std::string text = field_or(key, field, ""); !text.empty())
-      out += "  " + quote_for_terminal(text);
-  }
-  return out;
-}
-
-void print_key(const json::object& key, const std::string& user) {
+void print_key(const schema::AccessKey& key, const std::string& user) {
+  const std::optional<WallTime> last_used = key.last_used.value_or(std::nullopt);
   // The user stays the last word of the line, where scripts look for it.
-  fmt::print("{:<22} {:<9} {:<25} {:<25} {:<25} {}\n", text_in(key, "access_key"),
-             optional_flag(key, "expired") ? "expired" : text_in(key, "state"),
-             text_in(key, "created"), field_or(key, "expires", "never"),
-             field_or(key, "last_used", "-"), user);
-  if (const std::string notes = notes_on(key); !notes.empty()) fmt::print("  {}\n", notes);
+  fmt::print("{:<22} {:<9} {:<25} {:<25} {:<25} {}\n", key.access_key,
+             key.expired ? "expired" : key.state, rfc3339(key.created),
+             key.expires ? rfc3339(*key.expires) : "never", last_used ? rfc3339(*last_used) : "-",
+             key.user.empty() ? user : key.user);
+  std::string notes = key.policy || !key.inherited_policies.empty() ? "  limited by a policy" : "";
+  for (const std::string& text : {key.name, key.description}) {
+    if (!text.empty()) notes += "  " + quote_for_terminal(text);
+  }
+  if (!notes.empty()) fmt::print("  {}\n", notes);
 }
 
-void print_list(const UsersCommand& command, const json::object& answer) {
-  json::array users;
-  if (answer.contains("users")) {
-    users = answer.at("users").as_array();
-  } else {
-    users.push_back(answer);
-  }
+// The answer lists users, or is one user, or lists the caller's own keys.
+std::vector<schema::User> users_in(const AnyAnswer& answer) {
+  if (answer.value.as_object().contains("users")) return answer.as<schema::UserList>().users;
+  if (answer.value.as_object().contains("name")) return {answer.as<schema::User>()};
+  return {schema::User{.keys = answer.as<schema::AccessKeyList>().keys}};
+}
+
+void print_list(const UsersCommand& command, const std::vector<schema::User>& users) {
   if (!command.keys) return print_users(users);
   fmt::print("{:<22} {:<9} {:<25} {:<25} {:<25} {}\n", "access key", "state", "created", "expires",
              "last used", "user");
-  for (const json::value& item : users) {
-    const json::object& holder = item.as_object();
-    for (const json::value& key : holder.at("keys").as_array())
-      print_key(key.as_object(),
-                field_or(key.as_object(), "user", field_or(holder, "name", "").c_str()));
+  for (const schema::User& user : users) {
+    for (const schema::AccessKey& key : user.keys)
+      print_key(key, user.name);
   }
 }
 
 void print_answer(const UsersCommand& command, const std::string& body) {
-  if (command.verb == "list") return print_list(command, json::parse(body).as_object());
+  if (command.verb == "list") return print_list(command, users_in({json::parse(body)}));
   if (command.verb == "create" && command.keys) {
-    const json::object key = json::parse(body).as_object();
-    fmt::print("access_key  {}\nsecret_key  {}\n", text_in(key, "access_key"),
-               text_in(key, "secret_key"));
-    if (const std::string expires = field_or(key, "expires", ""); !expires.empty())
-      fmt::print(stderr, "It expires at {}.\n", expires);
-    if (!command.policy_file && optional_flag(key, "limited"))
+    const schema::NewAccessKey key = AnyAnswer{json::parse(body)};
+    fmt::print("access_key  {}\nsecret_key  {}\n", key.access_key, key.secret_key);
+    if (key.expires) fmt::print(stderr, "It expires at {}.\n", rfc3339(*key.expires));
+    if (!command.policy_file && key.limited)
       std::fputs("It is limited by the policy of the credentials that created it.\n", stderr);
     std::fputs("The secret key is shown this once and never again.\n", stderr);
     return;

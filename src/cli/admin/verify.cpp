@@ -17,80 +17,75 @@ constexpr Duration kLook = 200ms;
 constexpr uint64_t kLooksPerLine = 50;
 
 // A terminal shows one line that changes. A pipe or a file gets a new line now and then.
-void print_progress(const json::object& report, bool running, uint64_t look) {
+void print_progress(const schema::Verification& report, bool running, uint64_t look) {
   const bool terminal = host::stderr_is_terminal();
   if (running && !terminal && look % kLooksPerLine != 0) return;
-  const auto number = [&](const char* name) { return count_in(report, name); };
-  std::string line = fmt::format("{} of {} shards", number("shards_done"), number("shards"));
-  if (report.at("deep").as_bool()) {
-    line += fmt::format(", all bytes of {} of {} read ({} MiB)", number("read_shards"),
-                        number("shards"), number("read_bytes") >> 20);
+  std::string line = fmt::format("{} of {} shards", report.shards_done, report.shards);
+  if (report.deep) {
+    line += fmt::format(", all bytes of {} of {} read ({} MiB)", report.read_shards, report.shards,
+                        report.read_bytes >> 20);
   }
-  if (report.at("repair").as_bool()) {
-    line += fmt::format(", {} large bodies and {} shards are not whole ",
-                        number("incomplete_bodies"), number("lost_shards"));
+  if (report.repair) {
+    line += fmt::format(", {} large bodies and {} shards are not whole ", report.incomplete_bodies,
+                        report.lost_shards);
   }
   fmt::print(stderr, "{}{}{}", terminal ? "\r" : "", line, running && terminal ? "" : "\n");
   std::fflush(stderr);
 }
 
-void print_objects(const json::object& report, const char* name) {
-  for (const json::value& object : optional_list(report, name))
-    fmt::print("  {}\n", name_for_terminal(object.as_string()));
+void print_objects(const schema::Strings& names) {
+  for (const std::string& object : names)
+    fmt::print("  {}\n", name_for_terminal(object));
 }
 
-void print_coded(const json::object& report) {
-  if (const uint64_t bodies = optional_count(report, "unreadable_bodies"); bodies > 0) {
+void print_coded(const schema::Verification& report) {
+  if (const uint64_t bodies = report.unreadable_bodies; bodies > 0) {
     fmt::print(
         "coded bodies with too few fragments: {} (start all nodes, mount all drives, and adopt "
         "those "
         "of former nodes; only if none is left, upload the objects again, or delete them)\n",
         bodies);
-    print_objects(report, "unreadable_objects");
+    print_objects(report.unreadable_objects);
   }
-  if (const uint64_t bodies = optional_count(report, "incomplete_coded_bodies"); bodies > 0) {
+  if (const uint64_t bodies = report.incomplete_coded_bodies; bodies > 0) {
     fmt::print("coded bodies that can be read, but lack a fragment here: {} ({})\n", bodies,
-               report.at("repair").as_bool()
-                   ? "they cannot be rebuilt now: see `drumlin admin status`"
-                   : "`drumlin admin repair` waits until they are rebuilt");
-    print_objects(report, "incomplete_coded_objects");
+               report.repair ? "they cannot be rebuilt now: see `drumlin admin status`"
+                             : "`drumlin admin repair` waits until they are rebuilt");
+    print_objects(report.incomplete_coded_objects);
   }
-  if (const uint64_t bodies = optional_count(report, "degraded_bodies"); bodies > 0)
+  if (const uint64_t bodies = report.degraded_bodies; bodies > 0)
     fmt::print("coded bodies that can be read, but lack a fragment on another node: {}\n", bodies);
 }
 
-void print_verified(const json::object& report) {
-  const auto number = [&](const char* name) { return count_in(report, name); };
-  const bool repair = report.at("repair").as_bool();
-  fmt::print("shards looked at: {}\n", number("shards_done"));
-  if (number("lost_shards") > 0) {
+void print_verified(const schema::Verification& report) {
+  const bool repair = report.repair;
+  fmt::print("shards looked at: {}\n", report.shards_done);
+  if (report.lost_shards > 0) {
     fmt::print("shards that lack something here: {} (see `drumlin admin status`)\n",
-               number("lost_shards"));
+               report.lost_shards);
   }
-  fmt::print("large bodies with bytes missing here: {}{}\n", number("incomplete_bodies"),
-             number("incomplete_bodies") == 0 ? ""
-             : repair                         ? " (no other node gives them now)"
-                                              : " (`drumlin admin repair` fetches them)");
-  print_objects(report, "incomplete_objects");
+  fmt::print("large bodies with bytes missing here: {}{}\n", report.incomplete_bodies,
+             report.incomplete_bodies == 0 ? ""
+             : repair                      ? " (no other node gives them now)"
+                                           : " (`drumlin admin repair` fetches them)");
+  print_objects(report.incomplete_objects);
   print_coded(report);
   fmt::print("large bodies that nobody needs any more: {} (they go by themselves)\n",
-             number("orphaned_bodies"));
-  fmt::print("large bodies that are coming in, or were given up: {}\n", number("drafts"));
-  if (report.at("deep").as_bool()) {
+             report.orphaned_bodies);
+  fmt::print("large bodies that are coming in, or were given up: {}\n", report.drafts);
+  if (report.deep) {
     fmt::print("read: {} values, {} bytes; damaged: {}, of which {} are whole again\n",
-               number("read_rows"), number("read_bytes"), number("damaged"), number("mended"));
+               report.read_rows, report.read_bytes, report.damaged, report.mended);
   }
-  for (const json::value& object : report.at("damaged_objects").as_array()) {
-    const std::string name(object.as_string());
+  for (const std::string& name : report.damaged_objects) {
     fmt::print("{} is damaged, and there is no good copy: {}\n", name_for_terminal(name),
                name.ends_with("an earlier version")   ? "delete the version that cannot be read"
                : name.ends_with("waits for a backup") ? "the next backup releases it"
                                                       : "upload it again");
   }
-  for (const json::value& what : optional_list(report, "unchecked"))
-    fmt::print("NOT checked: {}\n", name_for_terminal(what.as_string()));
-  if (const std::string wrong = text_in(report, "wrong"); !wrong.empty())
-    fmt::print("WRONG: {}\n", wrong);
+  for (const std::string& what : report.unchecked)
+    fmt::print("NOT checked: {}\n", name_for_terminal(what));
+  if (!report.wrong.empty()) fmt::print("WRONG: {}\n", report.wrong);
 }
 
 int verify(Runtime& runtime, const Settings& settings, const std::string& target, bool as_json) {
@@ -98,11 +93,10 @@ int verify(Runtime& runtime, const Settings& settings, const std::string& target
   RestartDetector node;
   for (uint64_t look = 0;; ++look) {
     if (!answer.ok()) return print_error(answer.status());
-    const json::value parsed = json::parse(*answer);
-    const json::object& report = parsed.as_object();
-    const Status still = node.check(count_in(report, "boot"));
+    const schema::Verification report = AnyAnswer{json::parse(*answer)};
+    const Status still = node.check(report.boot);
     if (!still.ok()) return print_error(still);
-    const bool running = report.at("running").as_bool();
+    const bool running = report.running;
     if (!as_json) print_progress(report, running, look);
     if (!running) {
       if (as_json) std::fputs(answer->c_str(), stdout);

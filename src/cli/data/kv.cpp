@@ -218,7 +218,7 @@ Status run_explained(Runtime& runtime, const Settings& settings, std::string_vie
   if (as_json || !outcome.contains("steps")) {
     fmt::print("{}", observe::escape_controls(answer.body));
   } else {
-    fmt::print("{}", observe::escape_controls(describe_steps(outcome.at("steps").as_array())));
+    fmt::print("{}", observe::escape_controls(describe_steps(AnyAnswer{outcome.at("steps")})));
     outcome.erase("steps");
     fmt::print("\n{}\n", observe::escape_controls(json::serialize(outcome)));
   }

@@ -5,8 +5,6 @@
 #include <cstdint>
 #include <string_view>
 
-#include "cli/answer.h"
-
 namespace drumlin::cli {
 namespace {
 
@@ -34,64 +32,52 @@ constexpr Words kWords[] = {
     {"", "none", "has not answered in time"},
 };
 
-std::string words_for(const json::object& step) {
-  const std::string what = text_in(step, "step");
-  const std::string answer = text_in(step, "answer");
-  if (answer == "yes" && !optional_flag(step, "commit")) {
-    if (what == "finish") return "is released from its promise: values dropped, keys unlocked";
-    if (what == "decide") return "DECIDES: aborted. A name keeps the refusal as its answer";
+std::string_view words_for(const schema::TransactionStep& step) {
+  if (step.answer == "yes" && !step.commit.value_or(false)) {
+    if (step.step == "finish") return "is released from its promise: values dropped, keys unlocked";
+    if (step.step == "decide") return "DECIDES: aborted. A name keeps the refusal as its answer";
   }
   for (const Words& each : kWords) {
-    if ((each.step.empty() || each.step == what) && each.answer == answer)
-      return std::string(each.text);
+    if ((each.step.empty() || each.step == step.step) && each.answer == step.answer)
+      return each.text;
   }
-  return answer;  // unknown: from a later release
+  return step.answer;  // unknown: from a later release
 }
 
 // The introduction before the first step of an attempt.
-std::string heading(const json::object& step) {
-  const auto attempt = count_in(step, "attempt");
-  const json::value* const id = step.if_contains("transaction");
+std::string heading(const schema::TransactionStep& step) {
   std::string out;
-  if (attempt > 1) out += fmt::format("\nAttempt {}. ", attempt);
-  if (id != nullptr) {  // "22-1.7.55": see txn/id.h
-    const std::string_view name = id->as_string();
+  if (step.attempt > 1) out += fmt::format("\nAttempt {}. ", step.attempt);
+  if (const std::string_view name = step.transaction; !name.empty()) {  // "22-1.7.55": see txn/id.h
     const size_t node = name.find('-') + 1;
     out += fmt::format("Node {} coordinates transaction {}. ",
                        name.substr(node, name.find('.') - node), name);
-    out += optional_flag(step, "staged")
+    out += step.staged.value_or(false)
                ? "It is committed once all shards have prepared.\n"
                : fmt::format("Shard {} will decide.\n", name.substr(0, node - 1));
   }
-  if (optional_flag(step, "in_order")) {
+  if (step.in_order.value_or(false))
     out += "It asks one shard after the other, so that they may let it wait for locked keys.\n";
-  }
   return out;
 }
 
 }  // namespace
 
-std::string describe_steps(const json::array& steps) {
+std::string describe_steps(const std::vector<schema::TransactionStep>& steps) {
   std::string out;
-  uint64_t attempt = 0;
-  for (const json::value& each : steps) {
-    const json::object& step = each.as_object();
+  size_t attempt = 0;
+  for (const schema::TransactionStep& step : steps) {
     // The last steps of an attempt may come while the next one is under way.
-    if (count_in(step, "attempt") > attempt) {
-      attempt = count_in(step, "attempt");
+    if (step.attempt > attempt) {
+      attempt = step.attempt;
       out += heading(step);
       out += fmt::format("{:>9} {:>9}  {:<8} {:>5} {:>7}  {}\n", "sent", "answered", "step",
                          "shard", "entry", "what the shard does");
     }
-    const json::value* const entry = step.if_contains("entry");
-    const json::value* const in_line = step.if_contains("in_line_ms");
     out += fmt::format(
-        "{:>6.1f} ms {:>6.1f} ms  {:<8} {:>5} {:>7}  {}{}\n",
-        step.at("sent_ms").to_number<double>(), step.at("answered_ms").to_number<double>(),
-        text_in(step, "step"), count_in(step, "shard"),
-        entry == nullptr ? "-" : std::to_string(entry->to_number<uint64_t>()),
-        in_line == nullptr ? ""
-                           : fmt::format("{:.1f} ms in line, then ", in_line->to_number<double>()),
+        "{:>6.1f} ms {:>6.1f} ms  {:<8} {:>5} {:>7}  {}{}\n", step.sent_ms, step.answered_ms,
+        step.step, step.shard, step.entry == 0 ? "-" : std::to_string(step.entry),
+        step.in_line_ms ? fmt::format("{:.1f} ms in line, then ", *step.in_line_ms) : "",
         words_for(step));
   }
   return out;

@@ -1,12 +1,12 @@
 // Describes the steps of a transaction for readers who do not know two-phase commit.
 #pragma once
 
-#include <boost/json/array.hpp>
 #include <string>
+
+#include "schema/schema.h"
 
 namespace drumlin::cli {
 
-// `steps` comes from the API's response. Throws Boost.JSON's exceptions if it is malformed.
-std::string describe_steps(const boost::json::array& steps);
+std::string describe_steps(const std::vector<schema::TransactionStep>& steps);
 
 }  // namespace drumlin::cli

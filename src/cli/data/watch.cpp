@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/text/uri.h"
+#include "base/text/utc.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
 #include "host/host.h"
@@ -16,21 +17,15 @@ namespace {
 
 constexpr Duration kRetryDelay = 1s;
 
-std::string format_change(const json::object& change) {
-  std::string out =
-      fmt::format("{}  {:<15} {}", optional_text(change, "time"), optional_text(change, "change"),
-                  quote_for_terminal(optional_text(change, "key")));
-  if (const json::value* const size = change.if_contains("size")) {
-    out += "  " + format_bytes(size->to_number<uint64_t>());
-  }
-  const std::string_view by = optional_text(change, "by");
-  if (!by.empty()) out += fmt::format("  by {}", by);
-  const std::string_view means = optional_text(change, "means");
-  if (!means.empty() && means != "request") out += fmt::format("  ({})", means);
-  if (change.contains("value")) out += "  = " + quote_for_terminal(optional_text(change, "value"));
-  if (change.contains("value_base64"))
-    out += fmt::format("  = base64:{}", optional_text(change, "value_base64"));
-  if (change.contains("superseded")) out += "  (a later change has replaced the value)";
+std::string format_change(const schema::Change& change) {
+  std::string out = fmt::format("{}  {:<15} {}", rfc3339(change.time), change.change,
+                                quote_for_terminal(change.key));
+  if (change.size) out += "  " + format_bytes(*change.size);
+  if (!change.by.empty()) out += "  by " + change.by;
+  if (change.means != "request") out += fmt::format("  ({})", change.means);
+  if (change.value) out += "  = " + quote_for_terminal(*change.value);
+  if (!change.value_base64.empty()) out += "  = base64:" + change.value_base64;
+  if (change.superseded) out += "  (a later change has replaced the value)";
   return out;
 }
 
@@ -51,7 +46,7 @@ std::string print(std::string_view answer, bool as_json) {
     if (as_json) {
       fmt::print("{}\n", observe::escape_controls(line));
     } else if (cursor == nullptr) {
-      fmt::print("{}\n", format_change(said));
+      fmt::print("{}\n", format_change(AnyAnswer{said}));
     }
   }
   std::fflush(stdout);

@@ -25,13 +25,13 @@ int print_failure(const Status& failed) {
                       "`drumlin admin status`"});
 }
 
-std::string verdict_text(const json::value& verdict) {
-  const uint64_t id = count_in(verdict, "node");
-  if (verdict.at("can_stop").as_bool()) return fmt::format("Node {} can stop.\n", id);
-  std::string out = fmt::format("Node {} cannot stop{}:\n", id,
-                                verdict.at("waiting_helps").as_bool() ? " now" : " unnoticed");
-  for (const json::value& obstacle : verdict.at("obstacles").as_array())
-    out += fmt::format("  {}\n", std::string_view(obstacle.as_string()));
+std::string verdict_text(const schema::StopVerdict& verdict) {
+  const uint64_t id = verdict.node;
+  if (verdict.can_stop) return fmt::format("Node {} can stop.\n", id);
+  std::string out =
+      fmt::format("Node {} cannot stop{}:\n", id, verdict.waiting_helps ? " now" : " unnoticed");
+  for (const std::string& obstacle : verdict.obstacles)
+    out += fmt::format("  {}\n", obstacle);
   return out;
 }
 
@@ -48,9 +48,9 @@ int ask_can_stop(Runtime& runtime, const Settings& settings, const CanStopFlags&
       return print_failure(answer.status());
     }
     give_up = after(runtime.clock(), kAskedNodeTimeout);
-    const json::value verdict = json::parse(*answer);
-    const bool can_stop = verdict.at("can_stop").as_bool();
-    if (can_stop || !flags.wait || !verdict.at("waiting_helps").as_bool()) {
+    const schema::StopVerdict verdict = AnyAnswer{json::parse(*answer)};
+    const bool can_stop = verdict.can_stop;
+    if (can_stop || !flags.wait || !verdict.waiting_helps) {
       fmt::print("{}", json ? *answer : verdict_text(verdict));
       return can_stop ? 0 : 1;
     }
@@ -89,16 +89,14 @@ std::string conditions_text(const node::health::Conditions& conditions, bool nam
   return observe::escape_controls(out);
 }
 
-std::string health_in_status(const json::object& status) {
-  const json::value* const list = status.if_contains("conditions");
-  if (list == nullptr) {
-    return (status.contains("warnings") ? warnings_of(status) : "") +
+std::string health_in_status(const schema::NodeStatus& status) {
+  if (!status.conditions) {
+    return warning_lines(status.warnings) +
            "This node runs an earlier release: its own `drumlin admin status` shows more.\n";
   }
-  const auto conditions = node::health::conditions_from_json(*list);
-  if (!conditions.ok()) return conditions.status().message() + "\n";
-  return conditions_text(*conditions, /*name_nodes=*/false) +
-         (node::health::is_healthy(*conditions) ? "This node sees no problem. " : "") +
+  const node::health::Conditions conditions = node::health::from_schema(*status.conditions);
+  return conditions_text(conditions, /*name_nodes=*/false) +
+         (node::health::is_healthy(conditions) ? "This node sees no problem. " : "") +
          "`drumlin admin doctor` checks all nodes.\n";
 }
 
@@ -107,24 +105,20 @@ int run_admin_doctor(const Settings& settings, const std::string& bundle, bool j
     const auto answer =
         ask_api(runtime, settings, "GET", bundle.empty() ? "/v1/health" : "/v1/health/bundle");
     if (!answer.ok()) return print_failure(answer.status());
-    json::value health = json::parse(*answer);
-    json::array& nodes = health.at("nodes").as_array();
-    for (json::value& node : nodes)
-      node.as_object().erase("details");
-    const bool healthy = health.at("healthy").as_bool();
+    schema::Health health = AnyAnswer{json::parse(*answer)};
+    for (schema::CheckedNode& node : health.nodes)
+      node.details.reset();
+    const bool healthy = health.healthy;
     if (json) {
-      fmt::print("{}\n", json::serialize(health));
+      fmt::print("{}", schema::text_of(health));
     } else {
-      const auto conditions = node::health::conditions_from_json(health.at("conditions"));
-      if (!conditions.ok()) return print_error(conditions.status());
-      if (const json::value* const site = health.as_object().if_contains("site"))
-        fmt::print("{}\n", site_in_words(site->as_object()));
-      if (const json::array& remotes = optional_list(health, "remotes"); !remotes.empty())
-        fmt::print("{}\n", remotes_in_words(remotes));
-      fmt::print("{}", report_text(*conditions));
-      fmt::print("{}\n", healthy ? fmt::format("The cluster is healthy: {} checked.",
-                                               node::health::counted(nodes.size(), "node", "nodes"))
-                                 : "The cluster is NOT healthy.");
+      if (health.site) fmt::print("{}\n", site_in_words(*health.site));
+      if (!health.remotes.empty()) fmt::print("{}\n", remotes_in_words(health.remotes));
+      fmt::print("{}", report_text(node::health::from_schema(health.conditions)));
+      fmt::print("{}\n",
+                 healthy ? fmt::format("The cluster is healthy: {} checked.",
+                                       node::health::counted(health.nodes.size(), "node", "nodes"))
+                         : "The cluster is NOT healthy.");
     }
     if (!bundle.empty()) {
       Status written;

@@ -1,7 +1,6 @@
 // The `drumlin admin` commands that show conditions (node/health/condition.h), and `can-stop`.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <string>
 
@@ -12,7 +11,7 @@ namespace drumlin::cli {
 
 std::string conditions_text(const node::health::Conditions& conditions, bool name_nodes);
 // The last lines of `drumlin admin status`.
-std::string health_in_status(const boost::json::object& status);
+std::string health_in_status(const schema::NodeStatus& status);
 
 // 0 if the cluster is healthy, else 1. `bundle`: the file to write; empty: none.
 int run_admin_doctor(const Settings& settings, const std::string& bundle, bool json);

@@ -5,6 +5,7 @@
 
 #include "base/text/utc.h"
 #include "minio/admin/routes.h"
+#include "schema/schema.h"
 
 namespace drumlin::minio {
 namespace {
@@ -12,15 +13,15 @@ namespace {
 namespace json = boost::json;
 
 // A node knows only its own version and uptime.
-json::array describe_servers(const AdminCall& call, const json::object& status) {
+json::array describe_servers(const AdminCall& call, const schema::NodeStatus& status) {
   json::array out;
-  for (const json::value& member : status.at("members").as_array()) {
-    json::object server{{"endpoint", member.at("s3")},
-                        {"state", member.at("connected").as_bool() ? "online" : "offline"}};
-    if (member.at("id") == status.at("node")) {
+  for (const schema::Member& member : status.members) {
+    json::object server{{"endpoint", member.s3},
+                        {"state", member.connected ? "online" : "offline"}};
+    if (member.id == status.node) {
       const Duration uptime = call.runtime.clock().now() - call.shared.started;
       server["uptime"] = std::chrono::duration_cast<std::chrono::seconds>(uptime).count();
-      if (status.contains("version")) server["version"] = status.at("version");
+      if (!status.version.empty()) server["version"] = status.version;
     }
     out.push_back(std::move(server));
   }
@@ -66,11 +67,11 @@ Status add_usage(const AdminCall& call, json::object& info) {
 
 Result<std::string> show_cluster(AdminCall& call) {
   DRUMLIN_ASSIGN(const std::string text, call.node_status());
-  const json::object status = json::parse(text).as_object();
-  const bool ready = status.at("ready").as_bool();
+  DRUMLIN_ASSIGN(const auto status, schema::parse<schema::NodeStatus>(text));
+  const bool ready = status.ready;
   json::object info{{"mode", ready ? "online" : "initializing"},
                     {"region", call.shared.region},
-                    {"deploymentID", status.at("cluster")},
+                    {"deploymentID", status.cluster},
                     {"servers", describe_servers(call, status)}};
   // The state of the nodes matters most when the usage cannot be read.
   const Status counted =

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
-#include <boost/json.hpp>
 #include "base/codec.h"
 #include "membership/controller.h"
 #include "membership/join.h"
@@ -19,13 +18,6 @@ using placement::Registry;
 constexpr Duration kClusterChangeTimeout = 10s;
 constexpr Duration kMaxSlotCountWait = 5s;
 constexpr Duration kSlotCountPollInterval = 250ms;
-
-boost::json::array ids_json(const placement::Nodes& nodes) {
-  boost::json::array out;
-  for (const NodeId node : nodes)
-    out.emplace_back(node.value());
-  return out;
-}
 
 // Adds the next step of that condition, if this node has it.
 std::string with_remedy(std::string text, const health::Monitor& monitor, std::string_view id) {
@@ -47,39 +39,37 @@ class ClusterPage {
         holdings_(survey_.holdings(registry_)),
         planned_(placement::plan_moves(registry_, load_)) {}
 
-  std::string json(const std::vector<std::string>& cost = {}) const {
+  std::string text(schema::Strings cost = {}) const {
     const placement::Backlog left = placement::backlog_of(
         registry_, load_, planned_, membership::expected_bytes_per_s(parts_.config));
-    boost::json::array moving;
-    boost::json::array shards;
+    schema::Cluster out{.version = registry_.version,
+                        .replicas = registry_.factor,
+                        .copies = registry_.copies(),
+                        .catalogue_copies = registry_.copies_of(0),
+                        .balance = registry_.balance == Registry::Balance::kOn,
+                        .fixed = registry_.version == 0 || registry_.is_fixed(),
+                        .moves_left = left.moves,
+                        .bytes_left = left.bytes,
+                        .seconds_left = left.seconds,
+                        .warnings = warnings(),
+                        .cost = std::move(cost)};
+    for (const Member& member : membership::members_of(registry_, parts_.given.members))
+      out.nodes.push_back(describe_node(member));
     for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
       const placement::ShardRecord& shard = registry_.shards[number];
-      if (shard.moving) moving.emplace_back(move_json(number, shard.target));
-      shards.emplace_back(boost::json::object{{"shard", number},
-                                              {"leader", leaders_[number].first.value()},
-                                              {"voters", ids_json(shard.voters)},
-                                              {"holders", ids_json(shard.holders)},
-                                              {"bytes", object_bytes(number)}});
+      if (shard.moving) out.moving.push_back(describe_move(number, shard.target));
+      out.shards.push_back({number, leaders_[number].first.value(), shard.voters, shard.holders,
+                            object_bytes(number)});
     }
-    boost::json::array planned;
     for (const placement::Move& move : planned_) {
       // The last move of a shard includes the earlier ones.
       const auto same_shard = [&](const placement::Move& each) { return each.shard == move.shard; };
       if (&*std::find_if(planned_.rbegin(), planned_.rend(), same_shard) != &move) continue;
-      planned.emplace_back(move_json(move.shard, move.target)).as_object()["reason"] =
+      out.planned.emplace_back(describe_move(move.shard, move.target)).reason =
           name_of(move.reason);
     }
-    boost::json::object out{
-        {"version", registry_.version}, {"replicas", registry_.factor},
-        {"copies", registry_.copies()}, {"balance", registry_.balance == Registry::Balance::kOn},
-        {"nodes", nodes_json()},        {"shards", std::move(shards)},
-        {"moving", std::move(moving)},  {"planned", std::move(planned)},
-        {"moves_left", left.moves},     {"bytes_left", left.bytes},
-        {"seconds_left", left.seconds}, {"warnings", warnings()}};
-    out["fixed"] = registry_.version == 0 || registry_.is_fixed();
-    out["catalogue_copies"] = registry_.copies_of(0);
-    if (registry_.coding.changes != 0) out["coding"] = cluster_coding_json(registry_, survey_);
-    return with_cost(std::move(out), cost);
+    if (registry_.coding.changes != 0) out.coding = cluster_coding(registry_, survey_);
+    return schema::text_of(out);
   }
 
  private:
@@ -88,56 +78,41 @@ class ClusterPage {
     return shard == nullptr ? 0 : shard->bytes;
   }
 
-  boost::json::object move_json(uint32_t number, const placement::Replicas& target) const {
+  schema::Move describe_move(uint32_t number, const placement::Replicas& target) const {
     const placement::ShardRecord& shard = registry_.shards[number];
-    return {{"shard", number},
-            {"from", ids_json(shard.moving ? shard.voters : shard.holders)},
-            {"to", ids_json(target.all())},
-            {"bytes", placement::bytes_to_copy(shard, target, load_.shards[number].bytes)}};
+    return {number, shard.moving ? shard.voters : shard.holders, target.all(),
+            placement::bytes_to_copy(shard, target, load_.shards[number].bytes)};
   }
 
-  boost::json::object node_json(const Member& member) const {
+  schema::ClusterNode describe_node(const Member& member) const {
     const placement::NodeRecord& node = registry_.nodes.at(member.id);
-    uint64_t bytes = 0;
-    size_t leads = 0;
-    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
-      if (registry_.shards[number].holders.contains(member.id)) bytes += object_bytes(number);
-      if (leaders_[number].first == member.id) ++leads;
-    }
     const auto report = survey_.nodes.find(member.id);
     const bool up = report != survey_.nodes.end();
-    const std::map<NodeId, uint64_t> slots = survey_.coding().slots;
+    schema::ClusterNode out{member.id.value(),
+                            std::string(name_of(node.state)),
+                            up,
+                            node.zone,
+                            node.host,
+                            member.peer.to_string(),
+                            member.s3.to_string(),
+                            member.api.to_string()};
     // A replica counts until the node has deleted it.
-    const size_t replicas =
+    out.replicas =
         std::max<size_t>(registry_.shards_held_by(member.id), up ? report->second.replicas : 0);
-    boost::json::object out{{"id", member.id.value()},
-                            {"state", name_of(node.state)},
-                            {"up", up},
-                            {"zone", node.zone},
-                            {"host", node.host},
-                            {"peer", member.peer.to_string()},
-                            {"s3", member.s3.to_string()},
-                            {"api", member.api.to_string()},
-                            {"replicas", replicas},
-                            {"slots", slots.contains(member.id) ? slots.at(member.id) : 0},
-                            {"leaders", leads},
-                            {"bytes", bytes}};
+    out.slots = survey_.coding().slots[member.id];
+    for (uint32_t number = 0; number < registry_.shards.size(); ++number) {
+      if (registry_.shards[number].holders.contains(member.id)) out.bytes += object_bytes(number);
+      if (leaders_[number].first == member.id) ++out.leaders;
+    }
     if (up) {
-      out["free_bytes"] = report->second.free;
-      out["total_bytes"] = report->second.capacity;
-      out["unusable_drives"] = report->second.unusable_drives;
+      out.free_bytes = report->second.free;
+      out.total_bytes = report->second.capacity;
+      out.unusable_drives = report->second.unusable_drives;
     }
     if (node.state == placement::NodeRecord::State::kDraining) {
       const Status removable = placement::check_removal(registry_, holdings_, member.id);
-      if (!removable.ok()) out["removal_waits"] = removable.message();
+      if (!removable.ok()) out.removal_waits = removable.message();
     }
-    return out;
-  }
-
-  boost::json::array nodes_json() const {
-    boost::json::array out;
-    for (const Member& member : membership::members_of(registry_, parts_.given.members))
-      out.emplace_back(node_json(member));
     return out;
   }
 
@@ -156,7 +131,7 @@ class ClusterPage {
   }
 
   // A cluster on loopback is meant to share one machine.
-  void warn_of_machines(boost::json::array& out) const {
+  void warn_of_machines(schema::Strings& out) const {
     std::map<std::string, NodeId> first_of_machine;
     std::map<std::string, NodeId> first_of_host;
     for (const auto& [id, report] : survey_.nodes) {
@@ -181,7 +156,7 @@ class ClusterPage {
     }
   }
 
-  void warn_of_waits(boost::json::array& out) const {
+  void warn_of_waits(schema::Strings& out) const {
     uint64_t awaited = 0;
     for (const auto& [id, report] : survey_.nodes)
       awaited = std::max(awaited, report.awaited_bodies);
@@ -208,8 +183,8 @@ class ClusterPage {
         awaited, fmt::join(absent, " or ")));
   }
 
-  boost::json::array warnings() const {
-    boost::json::array out;
+  schema::Strings warnings() const {
+    schema::Strings out;
     std::set<std::string> zones;
     for (const NodeId id : registry_.active()) {
       zones.insert(registry_.nodes.at(id).zone);
@@ -302,7 +277,7 @@ Result<std::string> ClusterAdmin::on(const api::GetCluster& request) const {
   membership::Survey survey = reports.survey();
   Registry shown = registry.get();
   if (request.as_if_balancing) placement::set_balance(shown, true);
-  return ClusterPage(*this, std::move(shown), std::move(survey)).json();
+  return ClusterPage(*this, std::move(shown), std::move(survey)).text();
 }
 
 Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
@@ -325,7 +300,7 @@ Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
   DRUMLIN_TRY(changed);
   if (!request.dry_run) next = registry.get();
   const std::vector<std::string> cost = costs.of_change(before, next);
-  return ClusterPage(*this, std::move(next), std::move(survey)).json(cost);
+  return ClusterPage(*this, std::move(next), std::move(survey)).text(cost);
 }
 
 Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
@@ -335,10 +310,8 @@ Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
   DRUMLIN_TRY(
       registry.change([&](Registry& next) { return placement::add_token(next, id, now, lifetime); },
                       after(runtime.clock(), kClusterChangeTimeout)));
-  const boost::json::object out{{"token", membership::token_text(config, id)},
-                                {"join", given.self().peer.to_string()},
-                                {"lifetime_s", request.lifetime_s}};
-  return boost::json::serialize(out) + "\n";
+  return schema::text_of(schema::JoinToken{membership::token_text(config, id),
+                                           given.self().peer.to_string(), request.lifetime_s});
 }
 
 }  // namespace drumlin::node

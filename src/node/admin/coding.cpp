@@ -1,8 +1,6 @@
 // Erasure coding.
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "node/admin/admin.h"
 #include "node/admin/capacity.h"
 #include "placement/changes.h"
@@ -23,7 +21,7 @@ size_t nodes_for_two_losses(coding::Scheme scheme) {
 }
 
 void note_tolerance(const placement::Registry& cluster, placement::Tolerance tolerance,
-                    boost::json::array& notes) {
+                    schema::Strings& notes) {
   const coding::Scheme scheme = cluster.coding.scheme;
   const size_t nodes = cluster.active().size();
   notes.emplace_back(fmt::format(
@@ -45,7 +43,7 @@ void note_tolerance(const placement::Registry& cluster, placement::Tolerance tol
 }
 
 // A coded body is found through its shard, so it is only as safe as that.
-void note_metadata(size_t copies, bool five_would_help, boost::json::array& notes) {
+void note_metadata(size_t copies, bool five_would_help, schema::Strings& notes) {
   if (copies == 1) {
     notes.emplace_back(
         "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
@@ -63,31 +61,29 @@ void note_metadata(size_t copies, bool five_would_help, boost::json::array& note
 }
 
 // Adds what the scheme costs and survives on this cluster.
-void describe_scheme(const placement::Registry& cluster, boost::json::object& out) {
+void describe_scheme(const placement::Registry& cluster, schema::Coding& out) {
   const coding::Scheme scheme = cluster.coding.scheme;
-  boost::json::array notes;
+  schema::Strings& notes = out.notes.emplace();
   if (scheme.data == 0) {
     notes.emplace_back(fmt::format(
         "Each replica of a shard has its bodies whole, so a byte costs {}.", cluster.copies()));
-    out["notes"] = std::move(notes);
     return;
   }
   const double cost = static_cast<double>(scheme.slots()) / scheme.data;
-  out["scheme_cost"] = cost;
+  out.scheme_cost = cost;
   notes.emplace_back(fmt::format("A byte of a large body costs {} once it is coded, and {} before.",
                                  cost, cluster.copies()));
   placement::Tolerance tolerance;
   if (cluster.active_hosts() >= placement::nodes_needed(scheme)) {
     tolerance = placement::tolerance_of(cluster, scheme);
-    out["survives_nodes"] = tolerance.nodes;
-    out["survives_zones"] = tolerance.zones;
+    out.survives_nodes = tolerance.nodes;
+    out.survives_zones = tolerance.zones;
     note_tolerance(cluster, tolerance, notes);
   } else {
     notes.emplace_back(fmt::format("Nothing is coded until {} {} are active.",
                                    placement::nodes_needed(scheme), cluster.hosts_word()));
   }
   note_metadata(cluster.copies(), tolerance.nodes >= 2 && cluster.active_hosts() >= 5, notes);
-  out["notes"] = std::move(notes);
 }
 
 Result<coding::Scheme> parse_scheme(const std::string& text) {
@@ -98,20 +94,21 @@ Result<coding::Scheme> parse_scheme(const std::string& text) {
   return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
 }
 
-boost::json::object coding_json(const health::Monitor& monitor, const placement::Registry& cluster,
-                                const membership::Survey& survey) {
-  boost::json::object out = cluster_coding_json(cluster, survey);
-  out["active_nodes"] = cluster.active().size();
+std::string show_coding(const health::Monitor& monitor, const placement::Registry& cluster,
+                        const membership::Survey& survey, schema::Strings cost = {}) {
+  schema::Coding out = cluster_coding(cluster, survey);
+  out.active_nodes = cluster.active().size();
   describe_scheme(cluster, out);
-  out["warnings"] = boost::json::value_from(coding_warnings(monitor, survey));
-  return out;
+  out.warnings = coding_warnings(monitor, survey);
+  out.cost = std::move(cost);
+  return schema::text_of(out);
 }
 
 }  // namespace
 
 Result<std::string> CodingAdmin::on(const api::GetCoding& /*request*/) const {
   const membership::Survey survey = reports.survey();
-  return with_cost(coding_json(monitor, registry.get(), survey), {});
+  return show_coding(monitor, registry.get(), survey);
 }
 
 Result<std::string> CodingAdmin::on(const api::ChangeCoding& request) const {
@@ -135,7 +132,7 @@ Result<std::string> CodingAdmin::on(const api::ChangeCoding& request) const {
                   : registry.change(edit, after(runtime.clock(), kCodingChangeTimeout)));
   if (!request.dry_run) next = registry.get();
   const std::vector<std::string> cost = costs.of_change(before, next);
-  return with_cost(coding_json(monitor, next, reports.survey()), cost);
+  return show_coding(monitor, next, reports.survey(), cost);
 }
 
 }  // namespace drumlin::node

@@ -2,8 +2,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <boost/json.hpp>
-
 #include "node/admin/admin.h"
 #include "node/admin/capacity.h"
 #include "replica/copies/adoption.h"
@@ -15,7 +13,7 @@ Status no_drives() {
   return {Code::kFailedPrecondition, "storage.kv is \"memory\": the node has no drives"};
 }
 
-void count_files(const DriveAdmin& parts, const drives::DrivePtr& drive, boost::json::object& out) {
+void count_files(const DriveAdmin& parts, const drives::DrivePtr& drive, schema::Drive& out) {
   uint64_t files = 0;
   uint64_t bytes = 0;
   for (uint32_t shard = 0; shard < parts.config.shards; ++shard) {
@@ -25,33 +23,28 @@ void count_files(const DriveAdmin& parts, const drives::DrivePtr& drive, boost::
     for (const drives::BodyFiles::Listed& file : *listed)
       bytes += file.bytes;
   }
-  out["files"] = files;
-  out["file_bytes"] = bytes;
+  out.files = files;
+  out.file_bytes = bytes;
 }
 
 // Only the leaders know which fragments a node should have.
 bool is_refilling(const DriveAdmin& parts) {
-  if (!parts.replicas.chunk_upkeep().up_to_date() || parts.replicas.repair().fetching())
-    return true;
+  if (parts.replicas.missing_bodies().fetching()) return true;
   return parts.replicas.uses_coding() &&
          parts.reports.survey().coding().refilling.contains(parts.config.id);
 }
 
-boost::json::object drives_json(const DriveAdmin& parts, bool with_files) {
-  boost::json::array list;
+std::string list_drives(const DriveAdmin& parts, bool with_files, schema::Strings cost = {}) {
+  schema::DriveList out{.node = parts.config.id.value(), .cost = std::move(cost)};
   for (const drives::DrivePtr& drive : std::vector(parts.data.drives->all())) {
-    boost::json::object out = drive_json(parts, parts.replicas.space(), *drive);
-    if (with_files && drive->usable()) count_files(parts, drive, out);
-    list.emplace_back(std::move(out));
+    out.drives.push_back(describe_drive(parts, parts.replicas.space(), *drive));
+    if (with_files && drive->usable()) count_files(parts, drive, out.drives.back());
   }
-  replica::ReplicaSet& replicas = parts.replicas;
-  return {{"node", parts.config.id.value()},
-          {"drives", std::move(list)},
-          {"moving_files", !replicas.files_in_place()},
-          {"refilling", is_refilling(parts)},
-          {"bodies_in_segments", replicas.chunk_upkeep().bodies_in_rows()},
-          {"warnings",
-           boost::json::value_from(health::warnings_of(parts.monitor.conditions(), "drive"))}};
+  out.moving_files = !parts.replicas.files_in_place();
+  out.refilling = is_refilling(parts);
+  out.bodies_in_segments = parts.replicas.chunk_upkeep().bodies_in_rows();
+  out.warnings = health::warnings_of(parts.monitor.conditions(), "drive");
+  return schema::text_of(out);
 }
 
 Status add_drive(const DriveAdmin& parts, const std::string& path, bool adopt) {
@@ -86,7 +79,7 @@ Result<std::vector<std::string>> remove_drive(const DriveAdmin& parts,
 
 Result<std::string> DriveAdmin::on(const api::GetDrives& request) const {
   if (data.drives == nullptr) return no_drives();
-  return with_cost(drives_json(*this, request.count_files), {});
+  return list_drives(*this, request.count_files);
 }
 
 Result<std::string> DriveAdmin::on(const api::ChangeDrive& request) const {
@@ -98,7 +91,7 @@ Result<std::string> DriveAdmin::on(const api::ChangeDrive& request) const {
   } else {
     DRUMLIN_ASSIGN(cost, remove_drive(*this, request));
   }
-  return with_cost(drives_json(*this, /*with_files=*/false), cost);
+  return list_drives(*this, /*with_files=*/false, cost);
 }
 
 }  // namespace drumlin::node

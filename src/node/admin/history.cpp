@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <map>
+
+#include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
@@ -76,14 +77,14 @@ void History::run(Cancellation& stop) {
 }
 
 Latencies History::gather_latencies(const std::vector<NodeId>& peers,
-                                    std::vector<uint64_t>& counted) const {
+                                    std::set<NodeId>& counted) const {
   auto answers =
       parts_.nodes.call_all(peers, GetLatencies{}, after(parts_.runtime.clock(), kTrafficTimeout));
   answers.emplace(parts_.nodes.self(), latencies_);
   Latencies out;
   for (const auto& [node, latencies] : answers) {
     if (!latencies.ok()) continue;
-    counted.push_back(node.value());
+    counted.insert(node);
     for (const auto& [step, counts] : latencies->by_step) {
       for (const auto& [bound, count] : counts)
         out.by_step[step][bound] += count;
@@ -96,40 +97,32 @@ std::string History::on(const api::GetHistory& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), GetTraffic{},
                                        after(parts_.runtime.clock(), kTrafficTimeout));
   answers.emplace(parts_.nodes.self(), own_);
-  boost::json::array nodes;
+  schema::History out{kHistoryStep / 1s};
   std::vector<NodeId> peers;
   std::map<uint64_t, Figures> sums;
   for (const auto& [node, traffic] : answers) {
     if (!traffic.ok()) continue;
-    nodes.emplace_back(node.value());
+    out.nodes.insert(node);
     if (node != parts_.nodes.self()) peers.push_back(node);
     for (const auto& [step, growth] : traffic->samples)
       std::ranges::transform(sums[step], growth, sums[step].begin(), std::plus());
   }
-  std::vector<uint64_t> p99_nodes;
-  Latencies latencies = gather_latencies(peers, p99_nodes);
-  boost::json::array samples;
+  Latencies latencies = gather_latencies(peers, out.p99_nodes);
   const uint64_t last = step_at(now());
   for (const auto& [step, sum] : sums) {
     if (step + kHistorySteps <= last || step > last) continue;
     const auto rate = [](uint64_t n) { return static_cast<double>(n) / to_seconds(kHistoryStep); };
     const auto requests = static_cast<double>(std::max<uint64_t>(sum[TrafficSample::kTimed], 1));
-    samples.push_back(boost::json::object{
-        {"time", step * (kHistoryStep / 1s)},
-        {"requests_per_s", rate(sum[TrafficSample::kRequests])},
-        {"errors_per_s", rate(sum[TrafficSample::kErrors])},
-        {"received_bytes_per_s", rate(sum[TrafficSample::kReceived])},
-        {"sent_bytes_per_s", rate(sum[TrafficSample::kSent])},
-        {"mean_latency_ms",
-         static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests},
-        {"p99_latency_ms", percentile_ms(latencies.by_step[step], 0.99)}});
+    out.samples.push_back(
+        {.time = step * (kHistoryStep / 1s),
+         .requests_per_s = rate(sum[TrafficSample::kRequests]),
+         .errors_per_s = rate(sum[TrafficSample::kErrors]),
+         .received_bytes_per_s = rate(sum[TrafficSample::kReceived]),
+         .sent_bytes_per_s = rate(sum[TrafficSample::kSent]),
+         .mean_latency_ms = static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests,
+         .p99_latency_ms = percentile_ms(latencies.by_step[step], 0.99)});
   }
-  return boost::json::serialize(
-             boost::json::object{{"step_s", kHistoryStep / 1s},
-                                 {"nodes", std::move(nodes)},
-                                 {"p99_nodes", boost::json::value_from(p99_nodes)},
-                                 {"samples", std::move(samples)}}) +
-         "\n";
+  return schema::text_of(out);
 }
 
 }  // namespace drumlin::node

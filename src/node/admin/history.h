@@ -50,8 +50,7 @@ class History {
   Figures totals() const;
   WallTime now() const;
   // The sums of this node and those of `peers` that answer, which `counted` receives. Yields.
-  Latencies gather_latencies(const std::vector<NodeId>& peers,
-                             std::vector<uint64_t>& counted) const;
+  Latencies gather_latencies(const std::vector<NodeId>& peers, std::set<NodeId>& counted) const;
 
   const Parts parts_;
   Traffic own_;

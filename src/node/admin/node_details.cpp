@@ -1,7 +1,5 @@
 #include "node/admin/node_details.h"
 
-#include <boost/json.hpp>
-
 #include "node/admin/capacity.h"
 
 namespace drumlin::node {
@@ -17,24 +15,21 @@ NodeDetails::NodeDetails(const Parts& parts)
 }
 
 std::string NodeDetails::describe() const {
-  boost::json::object out{{"id", parts_.config.id.value()},
-                          {"version", parts_.hooks.version},
-                          {"engine", parts_.data.kv->engine()}};
+  schema::NodeDescription out{parts_.config.id.value(), std::string(parts_.hooks.version),
+                              std::string(parts_.data.kv->engine())};
   if (parts_.hooks.process_usage) {
     const ProcessUsage usage = parts_.runtime.offload(parts_.hooks.process_usage);
-    out["cpu_s"] = to_seconds(usage.cpu);
-    out["cores"] = usage.cores;
-    if (usage.resident_bytes) out["memory_bytes"] = *usage.resident_bytes;
-    if (usage.usable_bytes) out["usable_memory_bytes"] = *usage.usable_bytes;
+    out.cpu_s = to_seconds(usage.cpu);
+    out.cores = usage.cores;
+    out.memory_bytes = usage.resident_bytes;
+    out.usable_memory_bytes = usage.usable_bytes;
   }
-  out["uptime_s"] = to_seconds(parts_.runtime.clock().now() - started_);
-  boost::json::array list;
+  out.uptime_s = to_seconds(parts_.runtime.clock().now() - started_);
   if (parts_.data.drives != nullptr) {
     for (const drives::DrivePtr& drive : parts_.data.drives->all())
-      list.emplace_back(drive_json(parts_, parts_.replicas.space(), *drive));
+      out.drives.push_back(describe_drive(parts_, parts_.replicas.space(), *drive));
   }
-  out["drives"] = std::move(list);
-  return boost::json::serialize(out) + "\n";
+  return schema::text_of(out);
 }
 
 Result<std::string> NodeDetails::on(const api::GetNode& request) const {

@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
-#include <set>
 #include <utility>
 
-#include "base/text/utc.h"
+#include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
@@ -46,19 +44,14 @@ std::map<std::string, std::string> choices_of(const placement::Registry& registr
   return out;
 }
 
-struct SharedEvent {
-  ClusterEvent event;
-  std::set<uint64_t> nodes;
-};
-
 // The newest first. `all` has one node for each event.
-std::vector<SharedEvent> merged_events(std::vector<SharedEvent> all) {
-  std::ranges::stable_sort(all, {}, [](const SharedEvent& each) { return each.event.time; });
-  std::vector<SharedEvent> out;
+std::vector<schema::ClusterEvent> merged_events(std::vector<schema::ClusterEvent> all) {
+  std::ranges::stable_sort(all, {}, &schema::ClusterEvent::time);
+  std::vector<schema::ClusterEvent> out;
   std::map<std::pair<std::string, std::string>, size_t> latest;  // by kind and text
-  for (SharedEvent& each : all) {
-    const auto [found, is_new] = latest.try_emplace({each.event.kind, each.event.text});
-    if (!is_new && each.event.time - out[found->second].event.time <= kSameEventWithin &&
+  for (schema::ClusterEvent& each : all) {
+    const auto [found, is_new] = latest.try_emplace({each.kind, each.text});
+    if (!is_new && each.time - out[found->second].time <= kSameEventWithin &&
         out[found->second].nodes.insert(*each.nodes.begin()).second)
       continue;
     found->second = out.size();
@@ -128,27 +121,17 @@ std::string RecentEvents::on(const api::GetEvents& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.peers(), ListEvents{},
                                        after(parts_.runtime.clock(), kEventsTimeout));
   answers.emplace(parts_.nodes.self(), own_);
-  boost::json::array missing;
-  std::vector<SharedEvent> all;
-  for (auto& [node, answer] : answers) {
+  schema::EventList out;
+  for (const auto& [node, answer] : answers) {
     if (!answer.ok()) {
-      missing.emplace_back(node.value());
+      out.missing_nodes.insert(node);
       continue;
     }
-    for (ClusterEvent& event : answer->events)
-      all.push_back({std::move(event), {node.value()}});
+    for (const ClusterEvent& event : answer->events)
+      out.events.push_back({event.time, event.kind, event.severity, event.text, {node}});
   }
-  boost::json::array events;
-  for (const auto& [event, nodes] : merged_events(std::move(all))) {
-    events.push_back(boost::json::object{{"time", rfc3339(event.time)},
-                                         {"kind", event.kind},
-                                         {"severity", event.severity},
-                                         {"text", observe::json_safe(event.text)},
-                                         {"nodes", boost::json::value_from(nodes)}});
-  }
-  const boost::json::object out{{"events", std::move(events)},
-                                {"missing_nodes", std::move(missing)}};
-  return boost::json::serialize(out) + "\n";
+  out.events = merged_events(std::move(out.events));
+  return schema::text_of(out);
 }
 
 }  // namespace drumlin::node

@@ -1,8 +1,8 @@
 // Lost entries and lost disks.
-#include <boost/json.hpp>
 
 #include "node/admin/admin.h"
 #include "node/recovery/coded_loss.h"
+#include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
@@ -24,8 +24,7 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
 
 Result<std::string> RecoveryAdmin::on(const api::AcceptLoss& request) const {
   DRUMLIN_ASSIGN(const std::string loss, recovery.accept_loss(request.shard, request.dry_run));
-  const boost::json::object out{{"accepted", !request.dry_run}, {"loss", loss}};
-  return boost::json::serialize(out) + "\n";
+  return schema::text_of(schema::AcceptedLoss{!request.dry_run, loss});
 }
 
 Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
@@ -45,22 +44,16 @@ Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
                  replacement.replace(lost, request.accept_loss, request.dry_run));
   if (replaced.loss.empty()) replaced.loss = coded_loss;
   const uint64_t unreadable = total_unreadable(reports.survey(), replaced.unreadable);
-  const boost::json::object out{
-      {"shards", replaced.shards},       {"one_copy", replaced.one_copy},
-      {"no_copy", replaced.no_copy},     {"restarted", replaced.restarted},
-      {"unreadable_bodies", unreadable}, {"loss", replaced.loss}};
-  return boost::json::serialize(out) + "\n";
+  return schema::text_of(schema::Replacement{replaced.shards, replaced.one_copy, replaced.no_copy,
+                                             replaced.restarted, unreadable, replaced.loss});
 }
 
 Result<std::string> RecoveryAdmin::on(const api::GetCopies& /*request*/) const {
   const CopyCounts copies = replacement.copies();
-  boost::json::object shards;
+  schema::Copies out{registry.get().copies(), copies.incomplete};
   for (const auto& [whole, count] : copies.shards)
-    shards[std::to_string(whole)] = count;
-  const boost::json::object out{{"wanted", registry.get().copies()},
-                                {"shards", std::move(shards)},
-                                {"incomplete", copies.incomplete}};
-  return boost::json::serialize(out) + "\n";
+    out.shards[std::to_string(whole)] = count;
+  return schema::text_of(out);
 }
 
 }  // namespace drumlin::node

@@ -3,7 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
+
+#include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
@@ -24,8 +25,8 @@ std::string_view entry_kind(const raft::Entry& entry) {
 }
 
 // The log may be cut while this reads. Then fewer entries are shown.
-boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
-  boost::json::array out;
+std::vector<schema::LogEntry> newest_entries(replica::Group& group, uint32_t limit) {
+  std::vector<schema::LogEntry> out;
   size_t bytes = 0;
   for (LogIndex index = group.core().durable();
        index > group.core().log().start() && out.size() < limit && bytes < kMaxLogBytesRead;
@@ -34,19 +35,22 @@ boost::json::array newest_entries(replica::Group& group, uint32_t limit) {
     if (!read.ok() || read->empty()) break;
     const raft::Entry& entry = read->front();
     bytes += entry.data.size();
-    out.push_back(boost::json::object{{"index", entry.index.value()},
-                                      {"term", entry.term.value()},
-                                      {"kind", entry_kind(entry)},
-                                      {"bytes", entry.data.size()}});
+    out.push_back({entry.index.value(), entry.term.value(), std::string(entry_kind(entry)),
+                   entry.data.size()});
   }
   std::reverse(out.begin(), out.end());
   return out;
 }
 
+// Nodes send it as one JSON object.
+struct ReplicaLog {
+  schema::Replica replica;
+  std::vector<schema::LogEntry> entries;
+};
+
 // What those of `nodes` say that answer.
-std::map<NodeId, boost::json::object> ask_replicas(const LocalNode& parts,
-                                                   const placement::Nodes& nodes, uint32_t shard,
-                                                   uint32_t limit) {
+std::map<NodeId, ReplicaLog> ask_replicas(const LocalNode& parts, const placement::Nodes& nodes,
+                                          uint32_t shard, uint32_t limit) {
   std::vector<NodeId> asked = parts.nodes.connected_peers();
   std::erase_if(asked, [&](NodeId node) { return !nodes.contains(node); });
   const ReadShardLog request{shard, limit};
@@ -54,12 +58,13 @@ std::map<NodeId, boost::json::object> ask_replicas(const LocalNode& parts,
       parts.nodes.call_all(asked, request, after(parts.runtime.clock(), kShardLogTimeout));
   const NodeId self = parts.nodes.self();
   if (nodes.contains(self)) answers.emplace(self, parts.nodes.call(self, request, kNever));
-  std::map<NodeId, boost::json::object> out;
+  std::map<NodeId, ReplicaLog> out;
   for (const auto& [node, text] : answers) {
-    if (!text.ok()) continue;
-    boost::json::error_code error;
-    boost::json::value parsed = boost::json::parse(*text, error);
-    if (parsed.is_object()) out.emplace(node, std::move(parsed.get_object()));
+    boost::json::value parsed = schema::parse_or_null(text.ok() ? *text : "");
+    ReplicaLog log;
+    if (from_json(parsed, log.replica).ok() &&
+        from_json(parsed.as_object()["entries"], log.entries).ok())
+      out.emplace(node, std::move(log));
   }
   return out;
 }
@@ -67,15 +72,13 @@ std::map<NodeId, boost::json::object> ask_replicas(const LocalNode& parts,
 Result<std::string> answer_shard_log(const ShardLogs::Parts& parts, const ReadShardLog& request) {
   replica::Group* const group = parts.replicas.group(request.shard);
   if (group == nullptr || group->life().vacant()) return Status(Code::kNotFound);
-  boost::json::array entries = newest_entries(*group, request.limit);
+  const std::vector<schema::LogEntry> entries = newest_entries(*group, request.limit);
   const raft::Raft& core = group->core();
-  return boost::json::serialize(boost::json::object{{"node", parts.config.id.value()},
-                                                    {"role", role_name(core)},
-                                                    {"term", core.term().value()},
-                                                    {"last", core.last_index().value()},
-                                                    {"commit", core.commit().value()},
-                                                    {"applied", group->applied().value()},
-                                                    {"entries", std::move(entries)}});
+  boost::json::value out = to_json(
+      schema::Replica{parts.config.id.value(), std::string(role_name(core)), core.term().value(),
+                      core.last_index().value(), core.commit().value(), group->applied().value()});
+  out.as_object()["entries"] = to_json(entries);
+  return schema::text_of(out);
 }
 
 }  // namespace
@@ -94,19 +97,15 @@ Result<std::string> ShardLogs::on(const api::GetShardLog& request) const {
   if (states.empty())
     return Status(Code::kUnavailable, fmt::format("no replica of shard {} answers", shard));
   const auto leader =
-      std::ranges::find_if(states, [](auto& each) { return each.second["role"] == "leader"; });
+      std::ranges::find_if(states, [](auto& each) { return each.second.replica.role == "leader"; });
   const NodeId shown = (leader != states.end() ? leader : states.begin())->first;
   for (auto& [node, state] : ask_replicas(parts_, {shown}, shard, limit))
     states[node] = std::move(state);
-  boost::json::object out{{"shard", shard}, {"node", shown.value()}};
-  out["entries"] = std::move(states[shown]["entries"]);
-  boost::json::array& replicas = out["replicas"].emplace_array();
-  for (const NodeId node : holders) {
-    states.try_emplace(node, boost::json::object{{"node", node.value()}, {"role", "down"}});
-    states[node].erase("entries");
-    replicas.push_back(std::move(states[node]));
-  }
-  return boost::json::serialize(out) + "\n";
+  schema::ShardLog out{shard, shown.value(), std::move(states[shown].entries)};
+  for (const NodeId node : holders)
+    out.replicas.push_back(states.contains(node) ? states[node].replica
+                                                 : schema::Replica{node.value(), "down"});
+  return schema::text_of(out);
 }
 
 }  // namespace drumlin::node

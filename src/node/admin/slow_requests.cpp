@@ -1,10 +1,9 @@
 #include "node/admin/slow_requests.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <functional>
+
+#include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
@@ -31,22 +30,20 @@ std::string SlowRequests::on(const api::GetSlowRequests& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), ListSlowRequests{},
                                        after(parts_.runtime.clock(), kSlowRequestsTimeout));
   answers.emplace(parts_.nodes.self(), own());
-  std::vector<uint64_t> nodes;
+  schema::SlowRequests out{to_ms(parts_.tracer.settings().slow)};
   std::vector<SlowRequest> all;
   for (auto& [node, list] : answers) {
     if (!list.ok()) continue;
-    nodes.push_back(node.value());
+    out.nodes.insert(node);
     std::ranges::move(list->each, std::back_inserter(all));
   }
   std::ranges::stable_sort(all, std::greater(), &SlowRequest::began);
   all.resize(std::min(all.size(), tracing::Tracer::kSlowRequests));
-  std::vector<std::string_view> requests;
-  for (const SlowRequest& each : all)
-    requests.emplace_back(each.json);
-  return fmt::format(R"({{"slow_ms":{},"nodes":[{}],"requests":[{}]}})"
-                     "\n",
-                     to_ms(parts_.tracer.settings().slow), fmt::join(nodes, ","),
-                     fmt::join(requests, ","));
+  for (const SlowRequest& each : all) {
+    if (auto read = schema::parse<schema::SlowRequest>(each.json); read.ok())
+      out.requests.push_back(std::move(*read));
+  }
+  return schema::text_of(out);
 }
 
 }  // namespace drumlin::node

@@ -1,13 +1,11 @@
 // Verification, segments and migrations.
-#include <boost/json.hpp>
 
 #include "node/admin/admin.h"
+#include "schema/schema.h"
 #include "shard/buckets/usage.h"
 
 namespace drumlin::node {
 namespace {
-
-namespace json = boost::json;
 
 Status no_segments(const Config& config) {
   return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
@@ -17,55 +15,41 @@ Status no_segments(const Config& config) {
 
 Result<std::string> StorageAdmin::on(const api::GetVerified& /*request*/) const {
   const replica::Verifier::Report report = replicas.verifier().report();
-  json::array unrepairable(report.unrepairable.begin(), report.unrepairable.end());
-  json::array incomplete(report.incomplete_objects.begin(), report.incomplete_objects.end());
-  json::array unreadable(report.unreadable_objects.begin(), report.unreadable_objects.end());
-  const json::object out{
-      {"boot", identity.boot},
-      {"running", report.running},
-      {"deep", report.task.deep},
-      {"repair", report.task.repair},
-      {"shards", report.shards},
-      {"shards_done", report.shards_done},
-      {"lost_shards", report.lost},
-      {"incomplete_bodies", report.incomplete},
-      {"orphaned_bodies", report.orphans},
-      {"drafts", report.drafts},
-      {"wrong", report.wrong},
-      {"read_rows", report.read.rows},
-      {"read_bytes", report.read.bytes},
-      {"read_shards", report.read.shards},
-      {"damaged", report.read.damaged},
-      {"mended", report.read.repaired},
-      {"incomplete_objects", std::move(incomplete)},
-      {"unreadable_bodies", report.unreadable},
-      {"unreadable_objects", std::move(unreadable)},
-      {"incomplete_coded_bodies", report.incomplete_coded},
-      {"incomplete_coded_objects",
-       json::array(report.incomplete_coded_objects.begin(), report.incomplete_coded_objects.end())},
-      {"degraded_bodies", report.degraded},
-      {"unchecked", json::array(report.unchecked.begin(), report.unchecked.end())},
-      {"damaged_objects", std::move(unrepairable)}};
-  return json::serialize(out) + "\n";
+  return schema::text_of(schema::Verification{
+      .boot = identity.boot,
+      .running = report.running,
+      .deep = report.task.deep,
+      .repair = report.task.repair,
+      .shards = report.shards,
+      .shards_done = report.shards_done,
+      .lost_shards = report.lost,
+      .incomplete_bodies = report.incomplete,
+      .orphaned_bodies = report.orphans,
+      .drafts = report.drafts,
+      .wrong = report.wrong,
+      .read_rows = report.read.rows,
+      .read_bytes = report.read.bytes,
+      .read_shards = report.read.shards,
+      .damaged = report.read.damaged,
+      .mended = report.read.repaired,
+      .incomplete_objects = schema::strings_of(report.incomplete_objects),
+      .unreadable_bodies = report.unreadable,
+      .unreadable_objects = schema::strings_of(report.unreadable_objects),
+      .incomplete_coded_bodies = report.incomplete_coded,
+      .incomplete_coded_objects = schema::strings_of(report.incomplete_coded_objects),
+      .degraded_bodies = report.degraded,
+      .unchecked = report.unchecked,
+      .damaged_objects = report.unrepairable});
 }
 
 Result<std::string> StorageAdmin::on(const api::GetSegments& /*request*/) const {
   if (storage.segments == nullptr) return no_segments(config);
   const bodies::SegmentValues::Report report = storage.segments->report();
-  json::array segments;
-  for (const auto& segment : report.segments) {
-    const json::value live =
-        segment.live_bytes ? json::value(*segment.live_bytes) : json::value(nullptr);
-    segments.push_back(json::object{{"file", segment.name},
-                                    {"bytes", segment.bytes},
-                                    {"live_bytes", live},
-                                    {"emptied", segment.going}});
-  }
-  const json::object out{{"boot", identity.boot},           {"counts", report.counts},
-                         {"compacting", report.compacting}, {"moved_bytes", report.moved_bytes},
-                         {"failed", report.failed},         {"passed_over", report.passed_over},
-                         {"segments", std::move(segments)}};
-  return json::serialize(out) + "\n";
+  schema::SegmentReport out{identity.boot,      report.counts, report.compacting,
+                            report.moved_bytes, report.failed, report.passed_over};
+  for (const auto& segment : report.segments)
+    out.segments.push_back({segment.name, segment.bytes, segment.live_bytes, segment.going});
+  return schema::text_of(out);
 }
 
 Result<std::string> StorageAdmin::on(const api::Verify& request) const {
@@ -109,12 +93,8 @@ Result<std::string> StorageAdmin::on(const api::GetMigrations& /*request*/) cons
     }
   });
   DRUMLIN_TRY(read);
-  const json::object out{{"known_feature_level", config.feature_level},
-                         {"shards", shards.size()},
-                         {"shards_below", below},
-                         {"buckets_to_count", buckets},
-                         {"bodies_in_segments", replicas.chunk_upkeep().bodies_in_rows()}};
-  return json::serialize(out) + "\n";
+  return schema::text_of(schema::Migrations{config.feature_level, shards.size(), below, buckets,
+                                            replicas.chunk_upkeep().bodies_in_rows()});
 }
 
 }  // namespace drumlin::node

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "base/check.h"
 #include "observe/log.h"
@@ -16,35 +15,6 @@ std::string joined_ids(const std::set<NodeId>& nodes, std::string_view separator
   for (const NodeId node : nodes)
     out.append(out.empty() ? "" : separator).append(node.to_string());
   return out;
-}
-
-bool read_text(const boost::json::object& from, std::string_view name, std::string& out) {
-  const boost::json::value* const value = from.if_contains(name);
-  if (value == nullptr || !value->is_string()) return false;
-  out = value->get_string();
-  return true;
-}
-
-bool read_condition(const boost::json::object& from, Condition& out) {
-  std::string severity;
-  const boost::json::value* const nodes = from.if_contains("nodes");
-  const boost::json::value* const not_ready = from.if_contains("not_ready");
-  if (!read_text(from, "id", out.id) || !read_text(from, "severity", severity) ||
-      !read_text(from, "cause", out.cause) || !read_text(from, "effect", out.effect) ||
-      !read_text(from, "next", out.next) || nodes == nullptr || !nodes->is_array()) {
-    return false;
-  }
-  out.severity = Severity::kWarning;
-  for (const Severity known : {Severity::kNotice, Severity::kCritical}) {
-    if (severity == name_of(known)) out.severity = known;
-  }
-  out.not_ready = not_ready != nullptr && not_ready->is_bool() && not_ready->get_bool();
-  for (const boost::json::value& node : nodes->get_array()) {
-    boost::json::error_code error;
-    out.nodes.emplace(node.to_number<uint64_t>(error));
-    if (error) return false;
-  }
-  return true;
 }
 
 }  // namespace
@@ -102,32 +72,33 @@ void merge(Conditions& into, const Conditions& more) {
   std::ranges::stable_sort(into, std::greater(), &Condition::severity);
 }
 
-boost::json::array to_json(const Conditions& conditions) {
-  boost::json::array out;
+std::vector<schema::HealthCondition> to_schema(const Conditions& conditions) {
+  std::vector<schema::HealthCondition> out;
   for (const Condition& each : conditions) {
-    boost::json::array nodes;
-    for (const NodeId node : each.nodes)
-      nodes.emplace_back(node.value());
-    out.emplace_back(boost::json::object{{"id", each.id},
-                                         {"severity", name_of(each.severity)},
-                                         {"nodes", std::move(nodes)},
-                                         {"cause", observe::json_safe(each.cause)},
-                                         {"effect", observe::json_safe(each.effect)},
-                                         {"next", observe::json_safe(each.next)},
-                                         {"not_ready", each.not_ready}});
+    out.push_back({each.id, std::string(name_of(each.severity)), each.nodes, each.cause,
+                   each.effect, each.next, each.not_ready});
+  }
+  return out;
+}
+
+Conditions from_schema(const std::vector<schema::HealthCondition>& list) {
+  Conditions out;
+  for (const schema::HealthCondition& each : list) {
+    out.push_back({{each.cause, each.effect, each.next, each.not_ready},
+                   each.id,
+                   Severity::kWarning,
+                   each.nodes});
+    for (const Severity known : {Severity::kNotice, Severity::kCritical}) {
+      if (each.severity == name_of(known)) out.back().severity = known;
+    }
   }
   return out;
 }
 
 Result<Conditions> conditions_from_json(const boost::json::value& list) {
-  const Status malformed(Code::kCorrupt, "malformed list of conditions");
-  if (!list.is_array()) return malformed;
-  Conditions out;
-  for (const boost::json::value& item : list.get_array()) {
-    if (!item.is_object() || !read_condition(item.get_object(), out.emplace_back()))
-      return malformed;
-  }
-  return out;
+  std::vector<schema::HealthCondition> read;
+  DRUMLIN_TRY(from_json(list, read));
+  return from_schema(read);
 }
 
 std::string nodes_text(const std::set<NodeId>& nodes) {

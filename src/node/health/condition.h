@@ -8,7 +8,6 @@
 //   doctor.h     gathers those views
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -17,6 +16,7 @@
 
 #include "base/status.h"
 #include "base/strong_id.h"
+#include "schema/schema.h"
 
 namespace drumlin::node::health {
 
@@ -58,8 +58,10 @@ std::vector<std::string> warnings_of(const Conditions& conditions, std::string_v
 void merge(Conditions& into, const Conditions& more);
 
 // The form of the API, in which nodes also exchange them.
-boost::json::array to_json(const Conditions& conditions);
-// kCorrupt. A severity of a later release counts as a warning.
+std::vector<schema::HealthCondition> to_schema(const Conditions& conditions);
+// A severity of a later release counts as a warning.
+Conditions from_schema(const std::vector<schema::HealthCondition>& list);
+// The same from JSON. kCorrupt.
 Result<Conditions> conditions_from_json(const boost::json::value& list);
 
 // For the texts: "node 2" or "nodes 2, 3"; "2 3", as commands take them; "1 shard" or "2 shards".

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <boost/json.hpp>
-
 #include "api/admin/remotes.h"
 #include "membership/survey.h"
 #include "node/health/rules.h"
@@ -142,24 +140,19 @@ Result<std::string> Doctor::on(const api::GetHealth& request) {
   Conditions conditions = cluster_conditions(parts_.registry.get(), views);
   // Otherwise the verdict is settled, and a survey might wait for shards that are down.
   if (is_healthy(conditions)) merge(conditions, check_remotes(parts_.monitor));
-  boost::json::array nodes;
+  schema::Health out{.healthy = is_healthy(conditions),
+                     .conditions = to_schema(conditions),
+                     .remotes = api::describe_remotes(parts_.monitor.remotes())};
   for (const auto& [id, record] : parts_.registry.get().nodes) {
     const auto view = views.find(id);
     const bool checked = view != views.end() && !view->second.earlier_release;
-    boost::json::object node{{"id", id.value()}, {"checked", checked}};
-    if (checked) node["version"] = observe::json_safe(view->second.version);
-    boost::json::error_code error;
-    if (checked && details) node["details"] = boost::json::parse(view->second.details, error);
-    nodes.emplace_back(std::move(node));
+    out.nodes.push_back({id.value(), checked});
+    if (checked) out.nodes.back().version = view->second.version;
+    if (checked && details) out.nodes.back().details = schema::parse_or_null(view->second.details);
   }
-  boost::json::object out{{"healthy", is_healthy(conditions)},
-                          {"conditions", to_json(conditions)},
-                          {"nodes", std::move(nodes)}};
-  if (const store::RemoteListing& remotes = parts_.monitor.remotes(); !remotes.each.empty())
-    out["remotes"] = api::remotes_json(remotes);
   if (const shard::SiteView& view = parts_.monitor.site(); !view.record.key.empty())
-    out["site"] = site::to_json(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
-  return boost::json::serialize(out) + "\n";
+    out.site = site::describe(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
+  return schema::text_of(out);
 }
 
 Result<std::string> Doctor::on(const api::CanStop& request) {
@@ -168,11 +161,8 @@ Result<std::string> Doctor::on(const api::CanStop& request) {
     return Status(Code::kNotFound, "this cluster has no node " + node.to_string());
   const NodeViews views = gather({node, false});
   const StopVerdict verdict = judge_stop(parts_.registry.get(), views, node);
-  const boost::json::object out{{"node", node.value()},
-                                {"can_stop", verdict.obstacles.empty()},
-                                {"obstacles", boost::json::value_from(verdict.obstacles)},
-                                {"waiting_helps", verdict.waiting_helps}};
-  return boost::json::serialize(out) + "\n";
+  return schema::text_of(schema::StopVerdict{node.value(), verdict.obstacles.empty(),
+                                             verdict.obstacles, verdict.waiting_helps});
 }
 
 std::string Doctor::why_not_stop() {

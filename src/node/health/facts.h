@@ -88,10 +88,12 @@ struct Facts {
   std::string without_sound_state;           // as Completeness::without_sound_state()
   std::optional<std::string> damaged_store;  // why it is still kept
   bool fetches_bodies = false;               // or has not looked yet which it lacks
-  uint64_t bodies_given_up = 0;              // no replica that answered has all their chunks
+  uint64_t bodies_to_fetch = 0;
+  Duration bodies_missing_for{};  // the oldest of all
+  uint64_t bodies_given_up = 0;   // no replica that answered has all their chunks
   uint64_t bodies_on_absent_drives = 0;
   uint64_t bodies_overdue = 0;     // they wait for a node that does not answer, or for space
-  uint64_t stray_shards = 0;       // as replica::Strays::shards()
+  uint64_t stray_shards = 0;       // as replica::Collector::shards_with_stray_copies()
   bool has_unrepairable = false;   // as Repair::has_unrepairable()
   replica::CodingReport coding;    // of the shards that this node leads,
   bool coding_of_cluster = false;  // or of all

@@ -211,12 +211,15 @@ void Monitor::add_storage(Facts& out) const {
   out.without_sound_state = parts_.completeness.without_sound_state();
   if (parts_.data.quarantine != nullptr && parts_.data.quarantine->stores() != nullptr)
     out.damaged_store = parts_.completeness.why_protected();
-  out.fetches_bodies = parts_.data.kv->durable() &&
-                       (!replicas.chunk_upkeep().up_to_date() || replicas.repair().fetching());
-  out.bodies_given_up = replicas.repair().bodies_given_up();
-  out.bodies_on_absent_drives = replicas.repair().bodies_on_absent_drives();
-  out.bodies_overdue = replicas.repair().bodies_awaited() - out.bodies_on_absent_drives;
-  out.stray_shards = replicas.strays().shards();
+  const replica::MissingBodies::Summary missing = replicas.missing_bodies();
+  out.fetches_bodies = missing.fetching();
+  out.bodies_to_fetch = missing.wanted + missing.overdue;
+  out.bodies_missing_for =
+      parts_.runtime.clock().now() - std::min(missing.since, parts_.runtime.clock().now());
+  out.bodies_given_up = missing.lost;
+  out.bodies_on_absent_drives = missing.away;
+  out.bodies_overdue = missing.overdue;
+  out.stray_shards = replicas.collector().shards_with_stray_copies();
   out.has_unrepairable = replicas.repair().has_unrepairable();
   out.coding = replicas.coding_report();
 }

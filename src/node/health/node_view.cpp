@@ -15,15 +15,14 @@ void view_fields(auto& a, NodeView& v, std::string& conditions) {
 }  // namespace
 
 void fields(Encoder& a, NodeView& view) {
-  std::string conditions = boost::json::serialize(to_json(view.conditions));
+  std::string conditions = boost::json::serialize(to_json(to_schema(view.conditions)));
   view_fields(a, view, conditions);
 }
 
 void fields(Decoder& a, NodeView& view) {
   std::string text;
   view_fields(a, view, text);
-  boost::json::error_code error;  // leaves null, which is no list
-  auto conditions = conditions_from_json(boost::json::parse(text, error));
+  auto conditions = conditions_from_json(schema::parse_or_null(text));
   if (!conditions.ok()) return a.fail();
   view.conditions = std::move(*conditions);
 }

@@ -132,8 +132,10 @@ void objects_damaged(const Facts& facts, Findings& out) {
 
 void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
-  out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them",
-                             facts.self.value()),
+  const std::string backlog = fmt::format(": {} to go, the oldest missing for {} s",
+                                          facts.bodies_to_fetch, facts.bodies_missing_for / 1s);
+  out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them{}",
+                             facts.self.value(), facts.bodies_to_fetch == 0 ? "" : backlog),
                  "none, but those bodies lack a copy",
                  "keep all nodes running; `drumlin admin repair` shows the progress"});
 }

@@ -27,9 +27,9 @@ shard::Unreadable UnreadableObjects::own() const {
     const std::vector<std::string> damaged = repair.unrepairable();
     keep_first_names(out, {damaged.begin(), damaged.end()});
   }
-  out.count =
-      std::max<uint64_t>({out.count, repair.bodies_given_up(), repair.bodies_on_absent_drives(),
-                          parts_.replicas.coding_report().unreadable_bodies});
+  const replica::MissingBodies::Summary missing = parts_.replicas.missing_bodies();
+  out.count = std::max<uint64_t>(
+      {out.count, missing.lost, missing.away, parts_.replicas.coding_report().unreadable_bodies});
   return out;
 }
 

@@ -56,7 +56,7 @@ std::string Completeness::why_incomplete() {
     if (shard.applied < std::min(end, shard.last)) ++behind;
   }
   if (lost > 0) return fmt::format("{} shards lack their state or entries here", lost);
-  if (const size_t bodies = replicas.repair().bodies_given_up()) {
+  if (const size_t bodies = replicas.missing_bodies().lost) {
     return fmt::format(
         "no node has all chunks of {} large bodies: {}, or delete the objects that "
         "`drumlin admin verify` names",
@@ -65,7 +65,7 @@ std::string Completeness::why_incomplete() {
   const bool suspect = parts_.storage.quarantine->stores() != nullptr;
   if (!suspect && replicas.space().short_for_bodies()) return {};
   if (behind > 0) return fmt::format("{} shards have not applied their logs yet", behind);
-  if (!replicas.chunk_upkeep().up_to_date() || replicas.repair().completing()) {
+  if (!replicas.missing_bodies().settled()) {
     return "chunks of large bodies are being checked and fetched";
   }
   return {};

@@ -159,7 +159,7 @@ Result<ShardRecovery::Plan> ShardRecovery::plan(placement::Nodes lost,
   }
   const placement::Registry registry = parts_.registry.get();
   lost.merge(placement::nodes_without_disk(registry));
-  Plan out{lost, {}, {}, {}};
+  Plan out{lost, {}, {}, {}, true, /*has_absent=*/!absent.empty()};
   Views views(registry.shards.size());
   std::vector<NodeId> hosts;
   for (const auto& [node, record] : registry.nodes) {
@@ -302,6 +302,7 @@ Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remain
 Status ShardRecovery::carry_out(const Plan& plan) {
   const std::vector<ShardRestart>& restarts = plan.restarts;
   if (restarts.empty()) return {};
+  DRUMLIN_CHECK(!plan.has_absent);  // a node that was not asked may have the newest log
   if (!plan.fenced) return {Code::kUnavailable, "a node has not confirmed that it refuses them"};
   DRUMLIN_TRY(first_failure(results_of(
       parts_.runtime, "apply log", restarts.size(), kRecoveryStepsAtOnce,

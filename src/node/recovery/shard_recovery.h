@@ -79,6 +79,7 @@ class ShardRecovery {
     std::vector<placement::ShardRestart> restarts;
     // Whether every remaining node had this node's registry before it said what it has.
     bool fenced = true;
+    bool has_absent = false;  // see plan()
 
     bool restarts_catalogue() const { return !restarts.empty() && restarts.front().shard == 0; }
     bool restarts_shard(uint32_t number) const {

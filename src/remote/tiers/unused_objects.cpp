@@ -52,8 +52,8 @@ Result<std::set<std::string>> find_needed(Context& c, const Candidates& candidat
 
 }  // namespace
 
-Result<boost::json::object> list_unused_objects(Context& c, const std::string& tier,
-                                                std::string folder, const std::string& after) {
+Result<schema::UnusedObjects> list_unused_objects(Context& c, const std::string& tier,
+                                                  std::string folder, const std::string& after) {
   DRUMLIN_TRY(c.router.require_level(shard::kFormerSites));
   DRUMLIN_TRY(c.directory.refresh());
   const EntryPtr entry = c.directory.find(tier);
@@ -76,12 +76,9 @@ Result<boost::json::object> list_unused_objects(Context& c, const std::string& t
     return Status(Code::kUnavailable, "the tier cannot be listed: " + answer.status().message());
   DRUMLIN_ASSIGN(transfer::ListingPage page, transfer::parse_listing(answer->body));
 
-  boost::json::object out{{"bucket", entry->record.bucket},
-                          {"folder", prefix},
-                          {"own_folder", folder == c.settings.cluster_id()},
-                          {"listed", page.versions.size()}};
-  if (!page.continuation.empty() && !page.versions.empty())
-    out["next"] = observe::json_safe(page.versions.back().key);
+  schema::UnusedObjects out{entry->record.bucket, prefix, folder == c.settings.cluster_id(),
+                            page.versions.size()};
+  if (!page.continuation.empty() && !page.versions.empty()) out.next = page.versions.back().key;
   Candidates candidates;
   std::erase_if(page.versions, [&](const transfer::Version& each) {
     return !each.key.starts_with(prefix) ||
@@ -89,14 +86,9 @@ Result<boost::json::object> list_unused_objects(Context& c, const std::string& t
                           c.router.shards().shards(), candidates);
   });
   DRUMLIN_ASSIGN(const std::set<std::string> needed, find_needed(c, candidates));
-  boost::json::array objects;
   for (const transfer::Version& each : page.versions) {
-    if (needed.contains(each.key)) continue;
-    objects.push_back(boost::json::object{{"key", observe::json_safe(each.key)},
-                                          {"size", each.size},
-                                          {"modified", observe::json_safe(each.modified)}});
+    if (!needed.contains(each.key)) out.objects.push_back({each.key, each.size, each.modified});
   }
-  out["objects"] = std::move(objects);
   return out;
 }
 
@@ -104,18 +96,17 @@ Result<std::string> find_unknown_object(Context& c, const std::string& tier) {
   constexpr int kMaxPages = 100;
   std::string after;
   for (int pages = 0; pages < kMaxPages; ++pages) {
-    DRUMLIN_ASSIGN(const boost::json::object page, list_unused_objects(c, tier, {}, after));
+    DRUMLIN_ASSIGN(const schema::UnusedObjects page, list_unused_objects(c, tier, {}, after));
     const EntryPtr entry = c.directory.find(tier);
     if (!entry) break;
-    for (const boost::json::value& each : page.at("objects").as_array()) {
-      std::string name(each.at("key").as_string());
+    for (const schema::UnusedObject& each : page.objects) {
       // This cluster may have deleted it after the listing.
-      const auto head = entry->server->client().send(entry->server->request("HEAD", name));
-      if (head.ok()) return name;
+      const auto head = entry->server->client().send(entry->server->request("HEAD", each.key));
+      if (head.ok()) return each.key;
       if (!head.is(Code::kNotFound)) return head.status();
     }
-    if (!page.contains("next")) break;
-    after = page.at("next").as_string();
+    if (page.next.empty()) break;
+    after = page.next;
   }
   return std::string();
 }

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/time.h"
+#include "replica/transport/wire.h"
 #include "shard/large/types.h"
 
 namespace drumlin::replica {
@@ -32,10 +33,8 @@ class ChunkTracker {
 
   // These yield.
 
-  // As Chunks::incomplete(), Repair::complete_or_defer() and Repair::restore_damaged().
-  virtual std::vector<shard::LargeBody> incomplete(uint32_t shard,
-                                                   std::vector<shard::LargeBody> bodies) = 0;
-  virtual Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline) = 0;
+  // As await_bodies_of() in older_levels/gate.h, and Repair::restore_damaged().
+  virtual Status await_bodies_of(const SnapshotPart& part) = 0;
   virtual size_t restore_damaged(Instant deadline) = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "base/concurrency/no_yield.h"
 #include "base/text/text.h"
 #include "replica/chunks/census.h"
+#include "replica/repair/check_interval.h"
 
 namespace drumlin::replica {
 namespace {
@@ -20,54 +21,58 @@ constexpr int kRemovalRounds = 12;
 }  // namespace
 
 ChunkUpkeep::ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
-                         LeftoverRemover& leftovers, Chunks& chunks, Repair& repair)
+                         LeftoverRemover& leftovers, Chunks& chunks, Repair& repair, Gate& gate)
     : services_(services),
       groups_(groups),
       space_(space),
       leftovers_(leftovers),
       chunks_(chunks),
       repair_(repair),
+      gate_(gate),
       wanted_(services.runtime.scheduler(), services.runtime.clock()) {
   // Other replicas ask again and again for a body that is known to be missing.
   chunks.set_events({[this](uint32_t shard, uint64_t body) {
-                       if (!repair_.has_failed_for(shard, body)) schedule_reconcile(shard);
+                       if (!repair_.missing().contains(shard, body)) schedule_reconcile(shard);
                      },
                      [this](uint32_t shard, uint64_t body) { gone(shard, {body}); }});
 }
 
 void ChunkUpkeep::used(uint32_t shard, const shard::LargeBody& body, bool check) {
-  // The body may have been lost with a drive since the gate let its entry in.
-  if (check || !chunks_.here(shard, body)) {
+  chunks_.used(shard, body.number);
+  // The body may have been lost with a drive since its entry arrived.
+  if ((check || !chunks_.here(shard, body)) && !repair_.missing().contains(shard, body.number))
     repair_.want(shard, body);
-  } else {
-    chunks_.used(shard, body.number);
-  }
 }
 
 void ChunkUpkeep::gone(uint32_t shard, const std::vector<uint64_t>& bodies) {
   for (const uint64_t body : bodies) {
     chunks_.forget(shard, body);
-    repair_.forget(shard, body);
+    repair_.missing().remove(shard, body);
   }
-  schedule_removal(shard, bodies, chunks_.readers().delay(shard));
+  schedule_removal({{}, shard, bodies}, chunks_.readers().delay(shard));
 }
 
-void ChunkUpkeep::schedule_removal(uint32_t shard, const std::vector<uint64_t>& bodies,
-                                   Duration delay) {
-  const bool waits = delay != Duration();
-  removals_.insert(waits ? removals_.end() : removals_.begin(),
-                   {after(services_.runtime.clock(), delay), shard, bodies, waits});
+void ChunkUpkeep::remove_if_gone(uint32_t shard, uint64_t body) {
+  const Result<bool> is_gone = chunks_.is_gone(shard, body);
+  if (is_gone.ok() && *is_gone && !services_.protects_files) gone(shard, {body});
+}
+
+void ChunkUpkeep::schedule_removal(PendingRemoval removal, Duration delay) {
+  removal.due = after(services_.runtime.clock(), delay);
+  removal.waits_for_readers = delay != Duration();
+  const auto place = removal.waits_for_readers ? removals_.end() : removals_.begin();
+  removals_.insert(place, std::move(removal));
   wanted_.notify_one();
 }
 
 void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies) {
   for (const uint64_t body : bodies) {
     chunks_.forget(shard, body);
-    repair_.forget(shard, body);
+    repair_.missing().remove(shard, body);
   }
   CodedCopies& waiting = coded_copies_[shard];
   waiting.due = {};
-  waiting.bodies.insert(waiting.bodies.end(), bodies.begin(), bodies.end());
+  waiting.bodies.insert(bodies.begin(), bodies.end());
 }
 
 void ChunkUpkeep::drives_changed() {
@@ -117,24 +122,32 @@ void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
     auto copies = coded_copies_.extract(shard);
     if (copies.empty() || stop.cancelled()) continue;
     // The newest first. After one failure the others could each wait for the same silent holder.
-    std::vector<uint64_t>& bodies = copies.mapped().bodies;
-    std::vector<uint64_t> complete;
-    for (; !bodies.empty() && !stop.cancelled() && fragments_.is_complete(shard, bodies.back());
-         bodies.pop_back())
-      complete.push_back(bodies.back());
+    std::set<uint64_t>& bodies = copies.mapped().bodies;
+    const auto release = [&](const auto& ask, Duration delay) {
+      PendingRemoval out{{}, shard, {}};
+      for (; !bodies.empty() && !stop.cancelled(); bodies.erase(*bodies.rbegin())) {
+        const auto proof = decide(file_of_copy(shard, *bodies.rbegin()), ask(*bodies.rbegin()),
+                                  drives::Quorum::kAll)
+                               .proof;
+        if (!proof) break;
+        out.bodies.push_back(*bodies.rbegin());
+        out.of_holders.emplace(*bodies.rbegin(), *proof);
+      }
+      if (!out.bodies.empty()) schedule_removal(std::move(out), delay);
+    };
     // These copies need not wait for their readers, who go on with the fragments.
-    if (!complete.empty()) schedule_removal(shard, complete, Duration());
+    release([&](uint64_t body) { return fragments_.ask_holders(shard, body); }, Duration());
     if (bodies.empty()) continue;
     services_.runtime.probe("chunks.coded_body_incomplete");
     const Result<bool> suffice = fragments_suffice(shard);
-    if (suffice.ok() && *suffice) {
-      gone(shard, bodies);
-      continue;
-    }
+    const std::vector leader{suffice.ok() && *suffice ? drives::Testimony::kStored
+                                                      : drives::Testimony::kUnknown};
+    release([&](uint64_t /*body*/) { return leader; }, chunks_.readers().delay(shard));
+    if (bodies.empty()) continue;
     CodedCopies& kept = coded_copies_[shard];  // more may have come during the check
     if (kept.bodies.empty())
       kept.due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
-    kept.bodies.insert(kept.bodies.begin(), bodies.begin(), bodies.end());
+    kept.bodies.merge(bodies);
   }
 }
 
@@ -155,11 +168,13 @@ void ChunkUpkeep::reconcile_postponed() {
 }
 
 void ChunkUpkeep::reconcile(uint32_t shard) {
-  repair_.forget_given_up(shard);
-  schedule_reconcile(shard);
+  repair_.retry_given_up(shard);
+  schedule_reconcile(shard, /*unknown=*/true);
 }
 
-void ChunkUpkeep::schedule_reconcile(uint32_t shard) {
+void ChunkUpkeep::schedule_reconcile(uint32_t shard, bool unknown) {
+  if (!services_.kv.durable()) return;
+  repair_.missing().doubt(shard, unknown);
   to_reconcile_.insert(shard);
   wanted_.notify_one();
 }
@@ -169,7 +184,7 @@ void ChunkUpkeep::run(Cancellation& stop) {
   for (const auto& [id, group] : groups_) {
     if (group->life().vacant()) continue;
     const auto shard = static_cast<uint32_t>(id.value());
-    to_reconcile_.insert(shard);
+    schedule_reconcile(shard, /*unknown=*/true);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);
   }
   if (services_.files != nullptr) {
@@ -179,25 +194,22 @@ void ChunkUpkeep::run(Cancellation& stop) {
         release_coded_copies(stop);
     });
   }
-  began_ = true;
   Instant next_round{};
   while (!stop.cancelled()) {
     if (to_reconcile_.empty()) {
       const Instant soon = after(services_.runtime.clock(), kUpkeepPause);
       Instant next =
           removals_.empty() ? soon : std::min(soon, std::max(next_round, removals_.front().due));
-      for (const auto& [shard, when] : retry_at_)
+      for (const auto& [shard, when] : census_due_)
         next = std::min(next, when);
       if (wanted_.wait(next, &stop) == Wake::kCancelled) return;
     }
-    for (const auto& [shard, when] : retry_at_) {
+    for (const auto& [shard, when] : census_due_) {
       if (when <= services_.runtime.clock().now()) to_reconcile_.insert(shard);
     }
     chunks_.forget_old();
     check_lost_ends();
-    reconciling_ = true;
     reconcile_next();
-    reconciling_ = false;
     const Instant now = services_.runtime.clock().now();
     if (removals_.empty()) continue;
     if (std::max(next_round, removals_.front().due) > now && !space_.short_for_bodies()) continue;
@@ -211,13 +223,15 @@ void ChunkUpkeep::reconcile_next() {
   if (to_reconcile_.empty()) return;
   const uint32_t shard = *to_reconcile_.begin();
   to_reconcile_.erase(to_reconcile_.begin());
-  retry_at_.erase(shard);
+  census_due_.erase(shard);
   Group& group = *groups_.at(GroupId(shard));
   const LogIndex applied = group.applied();
+  const uint64_t doubts = repair_.missing().doubts(shard);
   const bool uses_files = chunks_.uses_files(shard) && applied != LogIndex();
+  const Instant began = services_.runtime.clock().now();
   Result<Census> census = Census::take(services_, group);
   if (census.is(Code::kUnavailable)) {
-    retry_at_[shard] = after(services_.runtime.clock(), kMovePause);
+    census_due_[shard] = after(services_.runtime.clock(), kMovePause);
     return;
   }
   if (!census.ok() && !can_go_on(services_, census.status())) {
@@ -226,7 +240,7 @@ void ChunkUpkeep::reconcile_next() {
   if (!census.ok()) {
     services_.observer.log.error("chunks", "cannot compare the chunks of a shard with its state",
                                  {{"shard", GroupId(shard)}, {"why", census.status().message()}});
-    retry_at_[shard] = after(services_.runtime.clock(), kUpkeepPause);
+    census_due_[shard] = after(services_.runtime.clock(), kUpkeepPause);
     return;
   }
   if (const auto end = lost_ends_.find(shard); end != lost_ends_.end()) {
@@ -246,6 +260,12 @@ void ChunkUpkeep::reconcile_next() {
   }
   for (const shard::LargeBody& body : census->lacking)
     repair_.want(shard, body);
+  repair_.missing().counted(shard, doubts);
+  if (services_.files == nullptr || group.life().vacant()) return;
+  // Files may be deleted from outside.
+  const Instant now = services_.runtime.clock().now();
+  census_due_[shard] =
+      now + check_interval(services_.options.fragment_check, now - began, groups_.size());
 }
 
 // Chunks that only the lost end of the log referred to are orphans. This can be decided once the
@@ -302,14 +322,17 @@ void ChunkUpkeep::remove_due(const Cancellation& stop) {
       for (const uint64_t body : next.bodies)
         services_.watch->body_unread(GroupId(next.shard), body);
     }
-    std::vector<uint64_t> left;
-    for (const uint64_t body : next.bodies) {
+    for (const uint64_t body : std::exchange(next.bodies, {})) {
       if (stop.cancelled()) return;
-      if (!chunks_.remove(next.shard, body).ok()) left.push_back(body);
+      const auto proof = next.of_holders.find(body);
+      const Status removed = chunks_.remove(
+          next.shard, body,
+          proof == next.of_holders.end() ? std::nullopt : std::optional(proof->second));
+      if (removed.is(kCoded)) coded(next.shard, {body});
+      if (!removed.ok() && !removed.is(kCoded)) next.bodies.push_back(body);
     }
-    if (!left.empty())
-      failed.push_back(
-          {now + kRemovalRetryDelay, next.shard, std::move(left), next.waits_for_readers});
+    next.due = now + kRemovalRetryDelay;
+    if (!next.bodies.empty()) failed.push_back(std::move(next));
   }
   // Retry in a later round: on a disk that is short of space this would otherwise be a busy loop.
   if (!failed.empty()) services_.runtime.probe("chunks.removed_later");

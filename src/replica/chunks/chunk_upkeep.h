@@ -18,6 +18,7 @@
 #include "base/text/text.h"
 #include "replica/chunks/chunk_tracker.h"
 #include "replica/chunks/chunks.h"
+#include "replica/chunks/older_levels/gate.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
 #include "replica/pins/leftover_remover.h"
@@ -30,27 +31,23 @@ class ChunkUpkeep final : public ChunkTracker {
  public:
   // All arguments must outlive it.
   ChunkUpkeep(Services& services, const Groups& groups, const Space& space,
-              LeftoverRemover& leftovers, Chunks& chunks, Repair& repair);
+              LeftoverRemover& leftovers, Chunks& chunks, Repair& repair, Gate& gate);
 
-  // Runs until `stop`, in its own fiber. Starts by reconciling all shards.
+  // Runs until `stop`, in its own fiber. It begins by reconciling all shards.
   void run(Cancellation& stop);
-
-  // Whether the chunks of all shards were compared with their states, so that Repair knows of
-  // every missing one.
-  bool up_to_date() const {
-    return began_ && !reconciling_ && to_reconcile_.empty() && retry_at_.empty();
-  }
 
   // The bodies that are still rows of the kv, and should become files.
   size_t bodies_in_rows() const;
+  // For a partial file that is idle. Yields.
+  void remove_if_gone(uint32_t shard, uint64_t body);
   // Reconciles all shards, because files may have been lost or have returned. Does not yield.
   void drives_changed();
 
   // The copy of a coded body is deleted only if one of these holds, as it may be all that is left:
   // its entry may be applied late, or its drive may have been away. Both yield.
   struct FragmentChecks {
-    // Whether each holder has its fragment of the body.
-    std::function<bool(uint32_t shard, uint64_t body)> is_complete;
+    // What each holder says of its fragment of the body.
+    std::function<std::vector<drives::Testimony>(uint32_t shard, uint64_t body)> ask_holders;
     // Whether all coded bodies of the shard can be read. It takes much longer.
     std::function<Result<bool>(uint32_t shard)> all_readable;
   };
@@ -65,12 +62,9 @@ class ChunkUpkeep final : public ChunkTracker {
   void coded(uint32_t shard, const std::vector<uint64_t>& bodies) override;
   void held(uint32_t shard) override { leftovers_.look_soon(shard); }
   void reconcile(uint32_t shard) override;
-  std::vector<shard::LargeBody> incomplete(uint32_t shard,
-                                           std::vector<shard::LargeBody> bodies) override {
-    return chunks_.incomplete(shard, std::move(bodies));
-  }
-  Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline) override {
-    return repair_.complete_or_defer(shard, body, deadline, Repair::Rate::kLimited);
+  Status await_bodies_of(const SnapshotPart& part) override {
+    const Group& group = *groups_.at(GroupId(part.shard));
+    return gate_.applies_to(group) ? gate_.await_bodies_of(group, part) : Status();
   }
   size_t restore_damaged(Instant deadline) override { return repair_.restore_damaged(deadline); }
 
@@ -82,14 +76,15 @@ class ChunkUpkeep final : public ChunkTracker {
     uint32_t shard = 0;
     std::vector<uint64_t> bodies;
     bool waits_for_readers = false;
+    std::map<uint64_t, drives::DeletionProof> of_holders = {};  // for the coded ones
   };
   struct CodedCopies {
     Instant due;
-    std::vector<uint64_t> bodies;
+    std::set<uint64_t> bodies;
   };
-  void schedule_removal(uint32_t shard, const std::vector<uint64_t>& bodies, Duration delay);
+  void schedule_removal(PendingRemoval removal, Duration delay);
   void release_coded_copies(const Cancellation& stop);
-  void schedule_reconcile(uint32_t shard);
+  void schedule_reconcile(uint32_t shard, bool unknown = false);
   void check_lost_ends();
   void make_states_durable(const std::vector<PendingRemoval>& due);
   void reconcile_next();
@@ -103,9 +98,10 @@ class ChunkUpkeep final : public ChunkTracker {
   LeftoverRemover& leftovers_;
   Chunks& chunks_;
   Repair& repair_;
+  Gate& gate_;
   std::deque<PendingRemoval> removals_;  // by time
   std::set<uint32_t> to_reconcile_;
-  std::map<uint32_t, Instant> retry_at_;  // shards that could not be read, and when to try again
+  std::map<uint32_t, Instant> census_due_;  // by shard
   // Shards whose log has lost its end. Bodies that were begun up to this index may have no owner,
   // which can be decided once the shard has applied that much. 0: not determined yet.
   std::map<uint32_t, LogIndex> lost_ends_;
@@ -115,8 +111,6 @@ class ChunkUpkeep final : public ChunkTracker {
   std::map<uint32_t, Instant> move_again_;  // shards with a body that could not move to a file
   std::map<uint32_t, CodedCopies> coded_copies_;  // by shard; they wait for the check
   FragmentChecks fragments_;                      // empty without Services::files
-  bool began_ = false;
-  bool reconciling_ = false;
   WaitQueue wanted_;
 };
 

@@ -35,33 +35,41 @@ bool Chunks::occupies(uint32_t shard) const {
 }
 
 // Reads the disk if necessary.
-Result<bool> Chunks::is_gone(uint32_t shard, uint64_t body) {
+Result<shard::BodyFate> Chunks::fate_of(uint32_t shard, uint64_t body) {
   const auto group = groups_.find(GroupId(shard));
   if (group == groups_.end()) return Status(Code::kUnavailable, "not a replica");
   const Applier& applier = group->second->applier();
-  if (applier.applied() < shard::begun_at(body)) return false;
+  if (applier.applied() < shard::begun_at(body)) return shard::BodyFate::kCopied;
   const shard::Keys keys = applier.keys();
-  auto known = shard::needs_copies(services_.kv, keys, body);
+  auto known = shard::fate_of_body(services_.kv, keys, body);
   if (known.is(Code::kWouldBlock)) {
     const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-    services_.runtime.offload([&] { known = shard::needs_copies(*view, keys, body); });
+    services_.runtime.offload([&] { known = shard::fate_of_body(*view, keys, body); });
   }
-  if (!known.ok()) return known.status();
-  return !*known;
+  return known;
+}
+
+Result<bool> Chunks::is_gone(uint32_t shard, uint64_t body) {
+  DRUMLIN_ASSIGN(const shard::BodyFate fate, fate_of(shard, body));
+  return fate != shard::BodyFate::kCopied;
 }
 
 // A replica that is being filled has no level yet. If all its peers serve the level, it is about to
 // be raised in any case.
-bool Chunks::uses_files(uint32_t shard) const {
-  if (services_.files == nullptr || !services_.options.copies_in_files) return false;
+bool Chunks::has_level(uint32_t shard, uint32_t level) const {
   Group& group = *groups_.at(GroupId(shard));
-  if (group.applied() != LogIndex()) return group.applier().level() >= shard::kBodyFiles;
-  const auto serves_level = [this](NodeId node) {
-    if (node == services_.options.self) return services_.options.known_level >= shard::kBodyFiles;
-    return services_.cluster.level_of(node).value_or(0) >= shard::kBodyFiles;
+  if (group.applied() != LogIndex()) return group.applier().level() >= level;
+  const auto serves_level = [this, level](NodeId node) {
+    if (node == services_.options.self) return services_.options.known_level >= level;
+    return services_.cluster.level_of(node).value_or(0) >= level;
   };
   const raft::Nodes& holders = services_.cluster.placement_of(group.id()).holders;
   return serves_level(services_.options.self) && std::ranges::all_of(holders, serves_level);
+}
+
+bool Chunks::uses_files(uint32_t shard) const {
+  return services_.files != nullptr && services_.options.copies_in_files &&
+         has_level(shard, shard::kBodyFiles);
 }
 
 // Runs `write`, which stores bytes of the body. kNotFound: the body was deleted meanwhile.
@@ -243,40 +251,26 @@ void Chunks::forget_old() {
     return now - arriving.second.last >
            (arriving.second.used ? kForgetPause : 2 * services_.options.draft_patience);
   });
-  if (services_.files == nullptr || now < partials_due_) return;
-  partials_due_ = now + kForgetPause / 2;
-  // The partial file of a needed body may have chunks that no other replica has any more.
-  for (const drives::FileId& id : services_.files->idle_since(now - kForgetPause)) {
-    if (!id.is_copy()) continue;
-    const Result<bool> gone = is_gone(id.shard, id.body);
-    if (gone.ok() && *gone && !services_.protects_files) {
-      services_.files->abandon(id);
-    } else {
-      services_.files->close_partial(id);
-    }
-  }
 }
 
 // Asks again whether the body is gone, because the state that said so may have been discarded
 // since.
-Status Chunks::remove(uint32_t shard, uint64_t body) {
-  DRUMLIN_ASSIGN(const bool gone, is_gone(shard, body));
-  if (!gone) return {};
-  DRUMLIN_TRY(store_.remove(shard, body));
+Status Chunks::remove(uint32_t shard, uint64_t body,
+                      const std::optional<drives::DeletionProof>& of_holders) {
+  using drives::Testimony;
+  DRUMLIN_ASSIGN(const shard::BodyFate fate, fate_of(shard, body));
+  if (fate == shard::BodyFate::kCopied) return {};
+  const Testimony own =
+      fate == shard::BodyFate::kDeleted ? Testimony::kUnneeded : Testimony::kUnknown;
+  const auto proof = of_holders ? of_holders : drives::decide(file_of_copy(shard, body), own).proof;
+  if (!proof) return {kCoded, "the body is coded"};
+  DRUMLIN_TRY(store_.remove(*proof));
   removed_.Increment();
   return {};
 }
 
 Result<std::vector<uint64_t>> Chunks::list_strays(uint32_t shard) {
   if (storing_[shard] > 0) return Status(Code::kUnavailable, "chunks are still being written");
-  if (services_.files != nullptr) {
-    for (const drives::FileId& id : services_.files->idle_since(kNever)) {
-      if (id.shard != shard || !id.is_copy() || !groups_.at(GroupId(shard))->life().vacant())
-        continue;
-      forget(shard, id.body);
-      services_.files->abandon(id);
-    }
-  }
   return store_.list(shard);
 }
 
@@ -284,15 +278,17 @@ Status Chunks::remove_all(uint32_t shard) {
   DRUMLIN_ASSIGN(const std::vector<uint64_t> bodies, list_strays(shard));
   for (const uint64_t body : bodies) {
     forget(shard, body);
-    DRUMLIN_TRY(store_.remove(shard, body));
+    const auto by_operator =
+        drives::decide(file_of_copy(shard, body), drives::Testimony::kUnneeded);
+    DRUMLIN_TRY(store_.remove(by_operator.proof.value()));
   }
   return {};
 }
 
-Status Chunks::remove_stray(uint32_t shard, uint64_t body) {
-  return groups_.at(GroupId(shard))->life().while_vacant([&] {
-    forget(shard, body);
-    return store_.remove(shard, body);
+Status Chunks::remove_stray(const drives::DeletionProof& proof) {
+  return groups_.at(GroupId(proof.file().shard))->life().while_vacant([&] {
+    forget(proof.file().shard, proof.file().body);
+    return store_.remove(proof);
   });
 }
 

@@ -1,7 +1,7 @@
 // Chunks: the chunks of large bodies (shard/large/types.h) on this node. The node that takes a body from
-// its client sends them one by one, before any log entry refers to them. An entry that refers to a
-// body may enter this replica's log only when the chunks are durable here (gate.h). So a committed
-// object has its bytes on a majority, although each replica wrote them once and never in the log.
+// its client sends them one by one, before any log entry refers to them. A leader proposes that
+// entry only when a quorum has the chunks (receipts.h). So a committed object has its bytes on a
+// majority, although each replica wrote them once and never in the log.
 //
 // This class uses only this node's storage (copy_store.h). repair.h fetches missing chunks from other replicas,
 // and chunk_upkeep.h removes the chunks of deleted bodies.
@@ -23,7 +23,7 @@
 #include "replica/pins/older_levels/reader_timers.h"
 #include "replica/services.h"
 #include "replica/transport/wire.h"
-#include "shard/large/types.h"
+#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 
@@ -49,6 +49,8 @@ class Chunks {
   // Returns the numbers of the chunks that are missing here. If there are none, the body is durable.
   // Yields. kNotFound: the body is gone. Other errors may pass.
   Result<std::vector<uint32_t>> try_finish(uint32_t shard, const shard::LargeBody& body);
+  // Whether the shard has the feature level, or is about to get it.
+  bool has_level(uint32_t shard, uint32_t level) const;
   // Whether new bodies of the shard become files.
   bool uses_files(uint32_t shard) const;
   // Moves a body from rows of the kv to a file, and returns the bytes moved. Yields.
@@ -60,17 +62,18 @@ class Chunks {
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
   // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
   std::optional<Blob> read_former(const ChunkId& id);
-  // Removes all chunks of a body if the body is gone. Yields. After an error some may still be
-  // there: call it again later.
-  Status remove(uint32_t shard, uint64_t body);
+  // Removes all chunks of a body that is deleted, or that is coded and has the proof `of_holders`.
+  // Yields. After an error some may still be there: call it again later. kCoded: it needs that proof.
+  Status remove(uint32_t shard, uint64_t body,
+                const std::optional<drives::DeletionProof>& of_holders);
 
   // --- Shards without a replica here: see copies/strays.h. All three yield.
 
-  // The bodies with a copy here, in order. Gives up partial files. Errors as CopyStore::list().
+  // The bodies with a copy here, in order. Errors as CopyStore::list().
   Result<std::vector<uint64_t>> list_strays(uint32_t shard);
   Result<Blob> read_stray(const ChunkId& id) { return store_.read(id, 0, UINT64_MAX); }
-  // REQUIRES: the proof of copies/proof.h. kAborted: the shard has a replica here again.
-  Status remove_stray(uint32_t shard, uint64_t body);
+  // kAborted: the shard has a replica here again.
+  Status remove_stray(const drives::DeletionProof& proof);
 
   // Removes all copies of a shard whose replica an operator gives up. Yields. Errors as
   // CopyStore::list().
@@ -103,7 +106,7 @@ class Chunks {
     known->second.durable = false;
     ++known->second.writes;
   }
-  void forget_old();  // yields
+  void forget_old();
   // Files may have been lost with a drive.
   void drives_changed();
 
@@ -121,6 +124,7 @@ class Chunks {
     Instant last{};        // when its last chunk came
     bool used = false;     // an applied entry gave it an owner
   };
+  Result<shard::BodyFate> fate_of(uint32_t shard, uint64_t body);
   bool occupies(uint32_t shard) const;
   Status while_storing(uint32_t shard, uint64_t body, const std::function<Status()>& write);
   Arriving& known(uint32_t shard, uint64_t body);
@@ -132,7 +136,6 @@ class Chunks {
   ReaderTimers readers_;
   Events events_;
   uint64_t drives_changed_ = 0;
-  Instant partials_due_{};  // the next look at idle partial files
   std::map<BodyKey, Arriving> arriving_;
   std::map<uint32_t, size_t> storing_;  // by shard: chunks that are being written
   WaitQueue changed_;                   // notified when a chunk comes

@@ -159,6 +159,9 @@ Result<std::vector<uint64_t>> CopyStore::list(uint32_t shard) {
     for (const drives::BodyFiles::Listed& file : files) {
       if (file.id.is_copy()) bodies->insert(file.id.body);
     }
+    for (const drives::FileId& id : services_.files->idle_since(kNever)) {
+      if (id.shard == shard && id.is_copy()) bodies->insert(id.body);
+    }
   }
   return std::vector<uint64_t>(bodies->begin(), bodies->end());
 }
@@ -170,9 +173,10 @@ Status CopyStore::erase_rows(const std::string& prefix) {
   return status;
 }
 
-Status CopyStore::remove(uint32_t shard, uint64_t body) {
-  if (services_.files != nullptr) DRUMLIN_TRY(services_.files->remove(file_of_copy(shard, body)));
-  return erase_rows(rows_of_body(shard, body));
+Status CopyStore::remove(const drives::DeletionProof& proof) {
+  DRUMLIN_CHECK(proof.file().is_copy());
+  if (services_.files != nullptr) DRUMLIN_TRY(services_.files->remove(proof));
+  return erase_rows(rows_of_body(proof.file().shard, proof.file().body));
 }
 
 }  // namespace drumlin::replica

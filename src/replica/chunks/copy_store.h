@@ -46,9 +46,10 @@ class CopyStore {
   Status finish(uint32_t shard, const shard::LargeBody& body, bool in_file);
   // kNotFound, kCorrupt, and kUnavailable for a drive.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
-  // The bodies with a complete file or any rows, in order. kCorrupt, and kUnavailable for a drive.
+  // The bodies with a file, also a partial one, or any rows, in order. kCorrupt, and kUnavailable
+  // for a drive.
   Result<std::vector<uint64_t>> list(uint32_t shard);
-  Status remove(uint32_t shard, uint64_t body);
+  Status remove(const drives::DeletionProof& proof);
   Status erase_rows(const std::string& prefix);
 
  private:

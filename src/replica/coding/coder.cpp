@@ -33,7 +33,7 @@ void Coder::serve(auto& part) {
 }
 
 Coder::Coder(Services& services, const Groups& groups, const Requests& requests, Space& space,
-             Chunks& chunks, Cancellation& stop)
+             Chunks& chunks, Collector& collector, Cancellation& stop)
     : services_(services),
       groups_(groups),
       requests_(requests),
@@ -42,7 +42,7 @@ Coder::Coder(Services& services, const Groups& groups, const Requests& requests,
       stop_(stop),
       nodes_(services.nodes),
       reader_(services.runtime, services.observer.metrics, nodes_),
-      collector_(services),
+      collector_(collector),
       holder_(services, space, collector_),
       ticked_(services.runtime.scheduler(), services.runtime.clock()) {
   serve<JudgeFragments, GetLayout, ReleaseStrays, InspectShard>(*this);
@@ -53,18 +53,12 @@ Coder::Coder(Services& services, const Groups& groups, const Requests& requests,
 void Coder::start() {
   hurried_ = services_.cluster.coding().hurried;
   Runtime& runtime = services_.runtime;
-  runtime.spawn("collect fragments", [this] { collector_.run(stop_); });
   runtime.spawn("coder ticks", [this] {
     while (services_.runtime.sleep_for(kCoderTick, &stop_).ok())
       tick();
   });
   for (size_t i = 0; i < kCodingWorkers; ++i)
     runtime.spawn("coder", [this] { work(); });
-}
-
-void Coder::drives_changed() {
-  holder_.drives_changed();
-  collector_.drives_changed();
 }
 
 // Followers keep the history too, so that a new leader need not wait for bodies to age again.
@@ -184,18 +178,19 @@ Result<InspectedShard> Coder::inspect(uint32_t shard) {
   return ask_inspection({shard, nodes_.self().value(), groups_.at(GroupId(shard))->life().held()});
 }
 
-bool Coder::has_all_fragments(uint32_t shard, uint64_t body) {
+std::vector<drives::Testimony> Coder::ask_holders(uint32_t shard, uint64_t body) {
+  using drives::Testimony;
   const Result<Group*> group = replica_of(shard);
-  if (!group.ok() || services_.protects_files) return false;
+  if (!group.ok() || services_.protects_files) return {};
   const uint64_t discarded = (*group)->life().states_discarded();
   // An older state, as during a refill, has no layout either, although the body still exists.
   const Result<bool> needs_no_copy = chunks_.is_gone(shard, body);
-  if (!needs_no_copy.ok() || !*needs_no_copy) return false;
+  if (!needs_no_copy.ok() || !*needs_no_copy) return {};
   const auto found = read_state(services_, **group, [&](const auto& view, const auto& keys) {
     return shard::layout_of(view, keys, body);
   });
-  if (!found.ok() || discarded != (*group)->life().states_discarded()) return false;
-  if (!*found || (*found)->retired) return true;
+  if (!found.ok() || discarded != (*group)->life().states_discarded()) return {};
+  if (!*found || (*found)->retired) return {Testimony::kUnneeded};
   const shard::Layout& layout = **found;
   const uint32_t last_stripe = layout.set.geometry_of(layout.body).stripes() - 1;
   const auto ask = [this, shard, body, last_stripe, attempt = layout.body.coding.attempt,
@@ -209,8 +204,10 @@ bool Coder::has_all_fragments(uint32_t shard, uint64_t body) {
         .status();
   };
   const size_t slots = layout.set.slots.size();
-  return std::ranges::all_of(results_of(services_.runtime, "ask holder", slots, slots, ask),
-                             &Status::ok);
+  std::vector<Testimony> out;
+  for (const Status& read : results_of(services_.runtime, "ask holder", slots, slots, ask))
+    out.push_back(read.ok() ? Testimony::kStored : Testimony::kUnknown);
+  return out;
 }
 
 Result<bool> Coder::fragments_suffice(uint32_t shard) {

@@ -3,7 +3,7 @@
 //   as a leader    shard_coder.h converts bodies, restores fragments and moves slots;
 //                  inspection.h tells other nodes what the holders have
 //   as a replica   it tells readers the layout of a body, and holders what is garbage
-//   as a holder    holder.h stores fragments, and fragment_collector.h deletes them
+//   as a holder    holder.h stores fragments, and collector/collector.h deletes them
 //
 // A few shards are worked on at a time, those with the least redundancy first. Nothing runs in a
 // cluster that has never used coding. All calls run on the first reactor.
@@ -23,16 +23,16 @@ class Coder {
  public:
   // All arguments must outlive it. It serves the requests of messages.h. REQUIRES: Services::files.
   Coder(Services& services, const Groups& groups, const Requests& requests, Space& space,
-        Chunks& chunks, Cancellation& stop);
+        Chunks& chunks, Collector& collector, Cancellation& stop);
 
   // Starts the fibers.
   void start();
 
   // Asks the shard's leader what is missing, for a verification of this node. Yields.
   Result<InspectedShard> inspect(uint32_t shard);
-  // Asks the holders whether they have all fragments of a coded body. Also true if the body is
-  // deleted. Yields.
-  bool has_all_fragments(uint32_t shard, uint64_t body);
+  // Whether each holder has its fragment of a coded body. For a deleted one, this replica's word.
+  // Yields.
+  std::vector<drives::Testimony> ask_holders(uint32_t shard, uint64_t body);
   // Asks the leader whether every coded body of the shard can be read now. Yields.
   Result<bool> fragments_suffice(uint32_t shard);
   // Asks the holders whether they may have lost fragments, so that the next report is not older
@@ -41,8 +41,7 @@ class Coder {
 
   // These do not yield.
   void look_for_strays() { collector_.check_all(); }
-  size_t unjudged_shards() const { return collector_.unjudged_shards(); }
-  void drives_changed();
+  void drives_changed() { holder_.drives_changed(); }
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }
   // Of the shards that this node leads. Its own strays count as slots, so that it is not removed.
   CodingReport report() const;
@@ -80,7 +79,7 @@ class Coder {
   Cancellation& stop_;
   rpc::Nodes& nodes_;
   CodedReader reader_;
-  FragmentCollector collector_;
+  Collector& collector_;
   Holder holder_;
   std::map<GroupId, Shard> shards_;
   Rebuilder::Epochs epochs_;

@@ -7,14 +7,23 @@ namespace drumlin::replica {
 
 using shard::Verdict;
 
-// A single vote against keeping may come from a voter that is ahead of the others. Earlier releases
-// call every stray garbage, so one vote for a stray is enough to leave the decision to the leader.
-Verdict verdict_of_majority(const std::vector<Verdict>& votes, size_t voters) {
-  DRUMLIN_CHECK_LE(votes.size(), voters);
-  const auto majority = static_cast<ptrdiff_t>(voters / 2 + 1);
-  const ptrdiff_t stray = std::ranges::count(votes, Verdict::kStray);
-  const ptrdiff_t against = stray + std::ranges::count(votes, Verdict::kGarbage);
-  if (against >= majority) return stray > 0 ? Verdict::kStray : Verdict::kGarbage;
+// Earlier releases call every stray garbage, so one vote for a stray leaves the decision to the
+// leader.
+std::vector<drives::Testimony> testimonies_of(const std::vector<Verdict>& votes) {
+  const bool may_be_stray = std::ranges::count(votes, Verdict::kStray) > 0;
+  std::vector<drives::Testimony> out(votes.size(), drives::Testimony::kUnknown);
+  for (size_t i = 0; i < votes.size(); ++i) {
+    if (votes[i] == Verdict::kGarbage && !may_be_stray) out[i] = drives::Testimony::kUnneeded;
+  }
+  return out;
+}
+
+// A single vote against keeping may come from a voter that is ahead of the others.
+Verdict verdict_of_majority(const std::vector<Verdict>& votes) {
+  const ptrdiff_t majority = (std::ssize(votes) / 2) + 1;
+  const ptrdiff_t against =
+      std::ranges::count(votes, Verdict::kStray) + std::ranges::count(votes, Verdict::kGarbage);
+  if (against >= majority) return Verdict::kStray;
   const bool needed = against == 0 && std::ranges::count(votes, Verdict::kNeeded) >= majority;
   return needed ? Verdict::kNeeded : Verdict::kUndecided;
 }

@@ -5,12 +5,16 @@
 #include <set>
 #include <vector>
 
+#include "drives/deletion.h"
 #include "shard/coding/rows.h"
 
 namespace drumlin::replica {
 
-// What follows from the verdicts of those of the shard's `voters` that have answered.
-shard::Verdict verdict_of_majority(const std::vector<shard::Verdict>& votes, size_t voters);
+// Both take one verdict for each voter of the shard; kUndecided for those that are silent.
+// What they say about the deletion of a fragment.
+std::vector<drives::Testimony> testimonies_of(const std::vector<shard::Verdict>& votes);
+// For a fragment that is not deleted: kNeeded, kStray or kUndecided.
+shard::Verdict verdict_of_majority(const std::vector<shard::Verdict>& votes);
 
 // The successor that a slot should have, if the planner wants it on the node `planned`. 0: none.
 // With `renews` it moves although it is there already.

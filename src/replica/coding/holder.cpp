@@ -16,7 +16,7 @@ Result<drives::FileId> checked_file_of(const Services& services, const FragmentI
 
 }  // namespace
 
-Holder::Holder(Services& services, Space& space, FragmentCollector& collector)
+Holder::Holder(Services& services, Space& space, Collector& collector)
     : services_(services),
       space_(space),
       collector_(collector),

@@ -7,8 +7,8 @@
 
 #include <map>
 
-#include "replica/coding/fragment_collector.h"
 #include "replica/coding/messages.h"
+#include "replica/collector/collector.h"
 #include "replica/disk/space.h"
 
 namespace drumlin::replica {
@@ -16,7 +16,7 @@ namespace drumlin::replica {
 class Holder {
  public:
   // All arguments must outlive it.
-  Holder(Services& services, Space& space, FragmentCollector& collector);
+  Holder(Services& services, Space& space, Collector& collector);
 
   // The requests to holders (messages.h). They yield.
   Status on(const StoreCell& request);
@@ -36,7 +36,7 @@ class Holder {
  private:
   Services& services_;
   Space& space_;
-  FragmentCollector& collector_;
+  Collector& collector_;
   uint64_t base_epoch_;  // drawn at the start, since anything may have happened before
   std::map<uint32_t, uint64_t> added_epochs_;
   std::map<uint32_t, Instant> next_doubt_;  // by shard: when a missing file counts again

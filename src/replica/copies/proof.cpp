@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "replica/chunks/census.h"
 #include "replica/read_state.h"
 #include "shard/large/rows.h"
 
@@ -31,17 +32,13 @@ Result<std::vector<BodyInState>> look_up_bodies(const kv::View& view, const shar
 
 }  // namespace
 
-StrayVerdict judge_stray(std::span<const CopyState> voters, bool fragments_suffice) {
-  const auto count = [&](CopyState state) {
-    return static_cast<size_t>(std::ranges::count(voters, state));
-  };
-  const size_t majority = (voters.size() / 2) + 1;
-  const size_t unneeded =
-      count(CopyState::kUnneeded) + (fragments_suffice ? count(CopyState::kInFragments) : 0);
-  if (unneeded >= majority) return StrayVerdict::kDelete;
-  if (count(CopyState::kLacking) > 0) return StrayVerdict::kHandOver;
-  return unneeded + count(CopyState::kHere) >= majority ? StrayVerdict::kDelete
-                                                        : StrayVerdict::kKeep;
+drives::Testimony testimony_of(CopyState state, bool fragments_suffice) {
+  using drives::Testimony;
+  if (state == CopyState::kHere) return Testimony::kStored;
+  if (state == CopyState::kLacking) return Testimony::kLacking;
+  const bool unneeded =
+      state == CopyState::kUnneeded || (state == CopyState::kInFragments && fragments_suffice);
+  return unneeded ? Testimony::kUnneeded : Testimony::kUnknown;
 }
 
 bool CopyProof::fragments_suffice(uint32_t shard) const {
@@ -87,6 +84,15 @@ CopyAnswers CopyProof::ask_earlier_release(NodeId node, const AskCopies& request
   return out;
 }
 
+// An operator gives up other copies on this word, and files may have been deleted from outside.
+bool CopyProof::is_complete(Group& group, LogIndex index) {
+  const auto shard = static_cast<uint32_t>(group.id().value());
+  if (!group.life().sound() || group.applied() < index || !repair_.lacks_nothing(shard))
+    return false;
+  const Result<Census> census = Census::take(services_, group);
+  return census.ok() && census->lacking.empty();
+}
+
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const auto found = groups_.find(GroupId(request.shard));
   if (found == groups_.end() || found->second->life().vacant() ||
@@ -96,8 +102,7 @@ Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const LogIndex applied = group.applied();
   const uint64_t discarded = group.life().states_discarded();
   CopyAnswers out;
-  out.complete = group.life().sound() && group.core().last_index().value() >= request.index &&
-                 upkeep_.up_to_date() && repair_.lacks_nothing();
+  out.complete = request.bodies.empty() && is_complete(group, LogIndex(request.index));
   DRUMLIN_ASSIGN(const auto bodies,
                  read_state(services_, group, [&](const auto& view, const auto& keys) {
                    return look_up_bodies(view, keys, request.bodies);

@@ -30,13 +30,11 @@ enum class CopyState : uint8_t {
   kInFragments = 4,  // as good as kUnneeded while the body has enough fragments
 };
 
-enum class StrayVerdict : uint8_t { kKeep, kHandOver, kDelete };
-// `voters`: one state for each voter of the shard. A majority must agree, so that a single replica
-// with a wrong state cannot cause a loss. Pure.
-StrayVerdict judge_stray(std::span<const CopyState> voters, bool fragments_suffice);
+drives::Testimony testimony_of(CopyState state, bool fragments_suffice);
 
 struct CopyAnswers {
-  // The replica's log reaches the index, and its node lacks no copy of any body.
+  // Only if no body was asked about: the replica has applied the index, and has just found a file
+  // for each of its bodies.
   bool complete = false;
   std::vector<uint8_t> states = {};         // CopyState, by AskCopies::bodies
   std::vector<shard::LargeBody> rows = {};  // of the bodies that it lacks, in their order
@@ -77,6 +75,7 @@ class CopyProof {
   Result<CopyAnswers> answer(const AskCopies& request);
 
  private:
+  bool is_complete(Group& group, LogIndex index);
   CopyAnswers ask_earlier_release(NodeId node, const AskCopies& request);
 
   Services& services_;

@@ -21,7 +21,6 @@ std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies re
     request.bodies.assign(some.begin(), some.end());
     const Result<CopyAnswers> answers = proof.ask(node, request);
     if (!answers.ok()) break;
-    if (answers->complete) return {};
     for (size_t i = 0; i < some.size(); ++i) {
       const auto state = static_cast<CopyState>(answers->states[i]);
       if (state == CopyState::kUnknown || state == CopyState::kLacking) out.push_back(some[i]);
@@ -71,9 +70,9 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
     const bool vacant = group->life().vacant();
     const AskCopies request{static_cast<uint32_t>(id.value()),
                             vacant ? 0 : group->applied().value()};
-    if (vacant && !may_have_copies(*services.files, request.shard, drive)) continue;
+    if (!may_have_copies(*services.files, request.shard, drive)) continue;
     // Neither this replica nor the others know the bodies of entries that they have not applied.
-    if (behind.contains(id) && may_have_copies(*services.files, request.shard, drive)) {
+    if (behind.contains(id)) {
       const bool is_led = group->core().leader() != NodeId();
       return Status(Code::kUnavailable, "shard " + id.to_string() +
                                             (is_led ? "" : " has no leader, and") +
@@ -82,7 +81,7 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
     raft::Nodes others =
         vacant ? services.cluster.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
-    // This spares the usual case a census, which lists the directories of all drives.
+    // This spares the usual case a question about each body.
     const auto is_complete = [&](NodeId node) {
       const Result<CopyAnswers> answers = proof.ask(node, request);
       return answers.ok() && answers->complete;

@@ -8,8 +8,9 @@
 namespace drumlin::replica {
 namespace {
 
-constexpr Duration kMinStraysPause = 200ms;
-constexpr Duration kMaxStraysPause = 5s;
+using drives::Testimony;
+
+constexpr Duration kReadBackPause = 200ms;
 constexpr Duration kHandOverTimeout = 10s;  // per request
 constexpr int kReadBackAttempts = 3;
 
@@ -22,7 +23,7 @@ Status read_back(Services& services, NodeId voter, uint32_t shard, const shard::
     Result<Blob> bytes = Status(Code::kUnavailable);
     // A body can have thousands of chunks, so one busy moment must not end the reading.
     for (int attempt = 0; attempt < kReadBackAttempts && !bytes.ok(); ++attempt) {
-      if (attempt > 0) DRUMLIN_TRY(runtime.sleep_for(kMinStraysPause, &stop));
+      if (attempt > 0) DRUMLIN_TRY(runtime.sleep_for(kReadBackPause, &stop));
       bytes = services.nodes.call(voter, request, after(runtime.clock(), kHandOverTimeout));
       if (bytes.is(Code::kCorrupt) || bytes.is(Code::kFailedPrecondition))
         return {Code::kCorrupt, bytes.status().message()};
@@ -37,49 +38,7 @@ Status read_back(Services& services, NodeId voter, uint32_t shard, const shard::
 
 }  // namespace
 
-Strays::Strays(Services& services, const Groups& groups, Chunks& chunks, CopyProof& proof)
-    : services_(services),
-      groups_(groups),
-      chunks_(chunks),
-      proof_(proof),
-      wanted_(services.runtime.scheduler(), services.runtime.clock()) {}
-
-void Strays::look_at(uint32_t shard) {
-  Pending& pending = pending_[shard];
-  pending = {services_.runtime.clock().now(), Backoff(kMaxStraysPause, kMinStraysPause),
-             pending.requests + 1};
-  wanted_.notify_one();
-}
-
-void Strays::look_at_all() {
-  damaged_.clear();
-  for (const auto& [id, group] : groups_) {
-    if (group->life().vacant()) look_at(static_cast<uint32_t>(id.value()));
-  }
-}
-
-void Strays::run(Cancellation& stop) {
-  const Clock& clock = services_.runtime.clock();
-  while (!stop.cancelled()) {
-    const auto next =
-        std::ranges::min_element(pending_, {}, [](const auto& each) { return each.second.due; });
-    const Instant due = next == pending_.end() ? kNever : next->second.due;
-    if (due > clock.now()) {
-      (void)wanted_.wait(due, &stop);
-      continue;
-    }
-    const uint32_t shard = next->first;
-    const uint64_t requests = next->second.requests;
-    const Instant began = clock.now();
-    const bool cleared = clear(shard, stop);
-    Pending& pending = pending_.at(shard);
-    if (pending.requests != requests) continue;
-    pending.due = after(clock, std::max(pending.pauses.next(), clock.now() - began));
-    if (cleared) pending_.erase(shard);
-  }
-}
-
-// True: the shard has no strays. The copies of a replica that has returned are its own again.
+// The copies of a replica that has returned are its own again.
 bool Strays::clear(uint32_t shard, Cancellation& stop) {
   const Group& group = *groups_.at(GroupId(shard));
   if (!group.life().vacant()) return true;
@@ -127,20 +86,22 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
   };
   size_t removed = 0;
   for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {
-    std::vector<CopyState> states;
-    states.reserve(answers.size());
-    for (const Result<CopyAnswers>& answer : answers)
-      states.push_back(answer.ok() ? static_cast<CopyState>(answer->states[i])
-                                   : CopyState::kUnknown);
-    const StrayVerdict verdict = judge_stray(states, fragments_suffice.value_or(false));
-    if (verdict == StrayVerdict::kDelete) {
-      if (states == std::vector{CopyState::kHere} && !is_intact_at(voters[0], bodies[i])) continue;
-      DRUMLIN_TRY(chunks_.remove_stray(shard, bodies[i]));
+    std::vector<Testimony> said;
+    for (const Result<CopyAnswers>& answer : answers) {
+      const auto state =
+          answer.ok() ? static_cast<CopyState>(answer->states[i]) : CopyState::kUnknown;
+      said.push_back(testimony_of(state, fragments_suffice.value_or(false)));
+    }
+    if (said == std::vector{Testimony::kStored} && !is_intact_at(voters[0], bodies[i])) continue;
+    const drives::Decision decision =
+        decide(file_of_copy(shard, bodies[i]), said, drives::Quorum::kMajority);
+    if (decision.proof) {
+      DRUMLIN_TRY(chunks_.remove_stray(*decision.proof));
       services_.runtime.probe("drives.strays_removed");
       ++removed;
     }
-    for (size_t voter = 0; verdict == StrayVerdict::kHandOver && voter < voters.size(); ++voter) {
-      if (states[voter] != CopyState::kLacking) continue;
+    for (size_t voter = 0; decision.hand_over && voter < voters.size(); ++voter) {
+      if (said[voter] != Testimony::kLacking) continue;
       const std::vector<shard::LargeBody>& rows = answers[voter]->rows;
       const auto row = std::ranges::find(rows, bodies[i], &shard::LargeBody::number);
       // The next pass sees whether it has arrived.

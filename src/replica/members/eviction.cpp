@@ -10,13 +10,13 @@ constexpr Duration kEvictionPause = 200ms;
 }  // namespace
 
 Eviction::Eviction(Services& services, Loop& loop, const Groups& groups, Repair& repair,
-                   CopyProof& proof, Strays& strays)
+                   CopyProof& proof, Collector& collector)
     : services_(services),
       loop_(loop),
       groups_(groups),
       repair_(repair),
       proof_(proof),
-      strays_(strays),
+      collector_(collector),
       dropped_(services.observer.metrics.counter(
           "drumlin_replicas_dropped_total",
           "Replicas that this node has deleted after they had moved to other nodes")) {}
@@ -39,8 +39,8 @@ void Eviction::evict(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
   const Result<CopyProof::Members> members = proof_.members_of(shard);
   if (!members.ok() || !group.life().drop(members->leader, members->committed)) return;
-  repair_.forget_given_up(shard);
-  strays_.look_at(shard);
+  repair_.retry_given_up(shard);  // which finds that they are not needed here
+  collector_.replica_dropped(shard);
   dropped_.Increment();
   services_.runtime.probe("replica.dropped");
   services_.observer.log.debug("raft", "deleted a removed replica", {{"shard", group.id()}});

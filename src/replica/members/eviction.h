@@ -6,8 +6,8 @@
 // repeated in the same way. The copies of large bodies need a proof of their own: copies/strays.h.
 #pragma once
 
+#include "replica/collector/collector.h"
 #include "replica/copies/proof.h"
-#include "replica/copies/strays.h"
 #include "replica/group.h"
 #include "replica/repair/repair.h"
 #include "replica/services.h"
@@ -18,7 +18,7 @@ class Eviction {
  public:
   // All arguments must outlive it.
   Eviction(Services& services, Loop& loop, const Groups& groups, Repair& repair, CopyProof& proof,
-           Strays& strays);
+           Collector& collector);
 
   // Starts the deletions that are due, in a fiber of their own. Does not yield.
   void tick();
@@ -31,7 +31,7 @@ class Eviction {
   const Groups& groups_;
   Repair& repair_;
   CopyProof& proof_;
-  Strays& strays_;
+  Collector& collector_;
   bool running_ = false;
   Instant not_before_{};
   observe::Counter& dropped_;

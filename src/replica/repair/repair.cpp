@@ -16,12 +16,12 @@
 namespace drumlin::replica {
 namespace {
 
-using Kind = RepairJob::Kind;
-
 constexpr Duration kGivenUpRetryDelay = 600s;  // until a given-up job is retried
 constexpr Duration kOtherSiteRetryDelay = 10s;
 constexpr Duration kRepairHedgeDelay = 1s;  // until another replica is asked too
 
+constexpr size_t kRepairWorkers = 4;
+constexpr Duration kArrivalTime = 1s;  // for chunks that the router is still sending
 constexpr size_t kMaxRequestsPerReplica = 8;
 constexpr size_t kMaxConcurrentFetches = 4;
 constexpr Duration kChunkFetchTimeout = 5s;  // per request
@@ -55,27 +55,31 @@ Repair::Repair(Services& services, Loop& loop, const Groups& groups, Space& spac
       damaged_(services.observer.metrics.counter("drumlin_values_damaged_total",
                                                  "Pieces of bodies that were found damaged")) {}
 
-// Damaged pieces are repaired first: they are few, and clients read them.
 void Repair::run(Cancellation& stop) {
-  Instant look = after(services_.runtime.clock(), kDamagePollInterval);
+  fan_out(services_.runtime, "repair", kRepairWorkers, kRepairWorkers,
+          [this, &stop](size_t worker) { work(stop, /*restores_pieces=*/worker == 0); });
+}
+
+// Damaged pieces are repaired first: they are few, and clients read them.
+void Repair::work(Cancellation& stop, bool restores_pieces) {
+  Instant look = restores_pieces ? after(services_.runtime.clock(), kDamagePollInterval) : kNever;
   while (!stop.cancelled()) {
     const Instant now = services_.runtime.clock().now();
     if (now >= look) {
       (void)restore_damaged(after(services_.runtime.clock(), kRestoreRoundTimeout));
       probe_absent_drives();
       look = after(services_.runtime.clock(), kDamagePollInterval);
-    } else if (auto body = queue_.take(Kind::kBody, now)) {
-      completing_ = true;
-      complete_next(std::move(*body));
-      completing_ = false;
-    } else if (wanted_.wait(std::min(look, queue_.next(Kind::kBody)), &stop) == Wake::kCancelled) {
+    } else if (const auto body = missing_.begin_attempt(now)) {
+      if (missing_.next_due() != kNever) wanted_.notify_one();
+      attempt(*body);
+    } else if (wanted_.wait(std::min(look, missing_.next_due()), &stop) == Wake::kCancelled) {
       return;
     }
   }
 }
 
 // Orders the leader first or, on the leader, the followers that answer. Other replicas may be
-// unreachable, and asking them delays the entries that wait for their chunks.
+// unreachable, and asking them delays the writes that wait for their chunks.
 std::vector<NodeId> Repair::others(uint32_t shard) const {
   const Group& group = *groups_.at(GroupId(shard));
   const raft::Raft& core = group.core();
@@ -137,54 +141,38 @@ bool Repair::stops() const {
 void Repair::want(uint32_t shard, const shard::LargeBody& body) {
   if (!services_.kv.durable()) return;  // the disk accepts no writes
   chunks_.forget(shard, body.number);
-  if (queue_.add(RepairJob::of_body(shard, body), services_.runtime.clock().now())) {
-    wanted_.notify_one();
-  }
+  missing_.add({.shard = shard, .row = body, .due = services_.runtime.clock().now()},
+               services_.runtime.clock().now());
+  wanted_.notify_one();
 }
 
-void Repair::forget(uint32_t shard, uint64_t body) {
-  queue_.forget(shard, body);
-  note_lack(shard, body, std::nullopt);
+void Repair::expect(uint32_t shard, const shard::LargeBody& body, LogIndex entry) {
+  if (!services_.kv.durable() || chunks_.here(shard, body)) return;
+  services_.runtime.probe("chunks.entry_came_first");
+  const Instant now = services_.runtime.clock().now();
+  if (missing_.next_due() > now + kArrivalTime) wanted_.notify_one();
+  missing_.add({shard, body, entry, State::kArriving, now + kArrivalTime}, now);
 }
 
-void Repair::forget_given_up(uint32_t shard) {
-  queue_.forget_given_up(shard);
-  for (BodySet& bodies : unfetched_)
-    bodies.erase(bodies.lower_bound({shard, 0}), bodies.lower_bound({shard + 1, 0}));
+void Repair::retry_all(uint32_t shard, State from, State to) {
+  for (const uint64_t body : std::set(missing_.in_state(shard, from)))
+    missing_.reschedule(shard, body, to, services_.runtime.clock().now());
+  wanted_.notify_one();
 }
 
-void Repair::note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack) {
-  for (BodySet& bodies : unfetched_)
-    bodies.erase({shard, body});
-  if (lack) unfetched_.at(static_cast<size_t>(*lack)).emplace(shard, body);
-}
-
-bool Repair::has_failed_for(uint32_t shard, uint64_t body) const {
-  return std::ranges::any_of(unfetched_, [&](const BodySet& bodies) {
-    return bodies.contains({shard, body});
-  });
-}
-
-bool Repair::awaits_drive(uint32_t shard) const {
-  const auto first = unfetched(Lack::kAway).lower_bound({shard, 0});
-  return first != unfetched(Lack::kAway).end() && first->first == shard;
-}
-
-// A drive has returned, or was given up.
-void Repair::retry_awaited(uint32_t shard) {
-  while (awaits_drive(shard)) {
-    const uint64_t body = unfetched(Lack::kAway).lower_bound({shard, 0})->second;
-    note_lack(shard, body, Lack::kOverdue);
-    queue_.hurry(shard, body, services_.runtime.clock().now());
-  }
+void Repair::retry_given_up(uint32_t shard) {
+  retry_all(shard, State::kAway, State::kDeferred);
+  retry_all(shard, State::kLost, State::kDeferred);
 }
 
 // A drive may hold a million bodies, so one of each shard finds out whether it has returned.
 void Repair::probe_absent_drives() {
-  const BodySet& awaited = unfetched(Lack::kAway);
-  for (auto each = awaited.begin(); each != awaited.end();
-       each = awaited.lower_bound({each->first + 1, 0}))
-    queue_.hurry(each->first, each->second, services_.runtime.clock().now());
+  for (const auto& [id, group] : groups_) {
+    const auto shard = static_cast<uint32_t>(id.value());
+    if (const std::set<uint64_t>& awaited = missing_.in_state(shard, State::kAway);
+        !awaited.empty())
+      missing_.reschedule(shard, *awaited.begin(), State::kAway, services_.runtime.clock().now());
+  }
 }
 
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
@@ -247,19 +235,16 @@ bool Repair::leader_lacks(uint32_t shard, const shard::LargeBody& body) {
 
 Status Repair::complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                                  Rate rate) {
-  // Once a body is overdue, the leader is asked first. Otherwise the lost bodies would use up the
-  // time of each attempt, and leave none for the others.
-  const auto overdue = unfetched(Lack::kOverdue).lower_bound({shard, 0});
-  const bool asks_first = overdue != unfetched(Lack::kOverdue).end() && overdue->first == shard &&
-                          !chunks_.here(shard, body);
+  // Otherwise the lost bodies would use up the time of each attempt, and leave none for the others.
+  const bool asks_first =
+      !missing_.in_state(shard, State::kDeferred).empty() && !chunks_.here(shard, body);
   if (!asks_first || !leader_lacks(shard, body)) {
     const Status here = complete(shard, body, deadline, rate);
     if (!here.is(Code::kUnavailable) || !leader_lacks(shard, body)) return here;
   }
   services_.runtime.probe("chunks.deferred");
-  if (services_.kv.durable() && !has_failed_for(shard, body.number))
-    note_lack(shard, body.number, Lack::kOverdue);
-  want(shard, body);
+  if (!missing_.contains(shard, body.number)) want(shard, body);
+  missing_.reschedule(shard, body.number, State::kDeferred, services_.runtime.clock().now());
   return {Code::kNotFound, "the leader has lost the body; it is fetched in the background"};
 }
 
@@ -342,40 +327,47 @@ Instant Repair::time_of_next_attempt() const {
                other_site_is_away_ ? kOtherSiteRetryDelay : kGivenUpRetryDelay);
 }
 
-void Repair::complete_next(RepairJob job) {
-  const uint32_t shard = job.shard;
-  const uint64_t body = job.body.number;
+void Repair::attempt(const MissingBodies::Body& body) {
+  const uint32_t shard = body.shard;
+  const uint64_t number = body.row.number;
+  const Group& group = *groups_.at(GroupId(shard));
+  const Clock& clock = services_.runtime.clock();
   const auto drive_changes = [this] {
     return services_.files == nullptr ? 0 : services_.files->drives().changes();
   };
   const uint64_t changes = drive_changes();
-  const Status here = complete(
-      shard, job.body, after(services_.runtime.clock(), 2 * kChunkFetchTimeout), Rate::kLimited);
+  // The bodies of new entries must come as fast as clients write them.
+  const Rate rate = body.entry == MissingBodies::kFromState ? Rate::kLimited : Rate::kUnlimited;
+  const Instant deadline = after(clock, 2 * kChunkFetchTimeout);
+  const bool is_deferred = body.state >= State::kDeferred;
+  const Status here = is_deferred ? complete(shard, body.row, deadline, rate)
+                                  : complete_or_defer(shard, body.row, deadline, rate);
   if (here.is(Code::kNoSpace)) services_.runtime.sleep_for(kChunkPollInterval).ignore();
-  const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, body);
+  const Result<bool> gone = here.ok() ? false : chunks_.is_gone(shard, number);
   // A node with a stray copy may have handed the body over since the replicas were asked.
-  const bool needed = !groups_.at(GroupId(shard))->life().vacant() && !here.ok() &&
-                      !(gone.ok() && *gone) && !chunks_.here(shard, job.body);
-  std::optional<Lack> lack;
-  // A drive that was adopted since the look for the file may have it.
-  if (needed &&
-      (here.is(Code::kUnavailable) || here.is(Code::kNoSpace) || changes != drive_changes())) {
-    lack = Lack::kOverdue;
-    queue_.add(std::move(job), after(services_.runtime.clock(), kBodyRetryDelay));
-  } else if (needed) {
-    lack = here.is(Reason::kDriveAway) ? Lack::kAway : Lack::kNowhere;
-    queue_.give_up(std::move(job), time_of_next_attempt());
-  }
-  if (lack == Lack::kAway) services_.runtime.probe("chunks.await_drive");
-  if (lack == Lack::kNowhere) {
+  if (group.life().vacant() || here.ok() || (gone.ok() && *gone) || chunks_.here(shard, body.row)) {
+    missing_.end_attempt(shard, number, std::nullopt, clock.now());
+  } else if (!is_deferred && missing_.in_state(shard, State::kDeferred).contains(number)) {
+    return missing_.end_attempt(shard, number, State::kDeferred, after(clock, kBodyRetryDelay));
+  } else if (!here.is(Code::kNotFound) || changes != drive_changes()) {
+    // A drive that was adopted since the look for the file may have it.
+    const bool leads = group.core().role() == raft::Role::kLeader;
+    const bool waits_for_node =
+        !here.is(Code::kNoSpace) && (leads || (is_deferred && leader_lacks(shard, body.row)));
+    return missing_.end_attempt(shard, number, waits_for_node ? State::kDeferred : State::kOverdue,
+                                after(clock, kBodyRetryDelay));
+  } else if (here.is(Reason::kDriveAway)) {
+    services_.runtime.probe("chunks.await_drive");
+    return missing_.end_attempt(shard, number, State::kAway, time_of_next_attempt());
+  } else {
     services_.observer.log.error(
         "repair", "no replica has all chunks of an object",
-        {{"shard", GroupId(shard)}, {"body", shard::body_name(body)}, {"why", here.message()}});
+        {{"shard", GroupId(shard)}, {"body", shard::body_name(number)}, {"why", here.message()}});
+    missing_.end_attempt(shard, number, State::kLost, time_of_next_attempt());
   }
-  const bool was_awaited = unfetched(Lack::kAway).contains({shard, body});
-  note_lack(shard, body, lack);
-  if (was_awaited && lack != Lack::kAway && lack != Lack::kOverdue) retry_awaited(shard);
-  if (lack != Lack::kOverdue) chunks_.used(shard, body);
+  // The drive has returned, or was given up.
+  if (body.state == State::kAway) retry_all(shard, State::kAway, State::kDeferred);
+  chunks_.used(shard, number);
 }
 
 // --- Damaged pieces
@@ -431,8 +423,9 @@ void Repair::collect_damaged() {
   keys.insert(keys.end(), damaged_files_.begin(), damaged_files_.end());
   damaged_files_.clear();
   for (std::string& key : keys) {
-    if (queue_.waiting(Kind::kPiece) >= kMaxQueuedPieces) return;
-    if (!queue_.add(RepairJob::of_piece(std::move(key)), services_.runtime.clock().now())) continue;
+    if (damaged_pieces_.size() >= kMaxQueuedPieces) return;
+    given_up_pieces_.erase(key);  // a reader has found it damaged again
+    if (!damaged_pieces_.insert(std::move(key)).second) continue;
     ++found_;
     damaged_.Increment();
     if (services_.watch != nullptr) services_.watch->value_damaged();
@@ -443,27 +436,29 @@ size_t Repair::restore_damaged(Instant deadline) {
   if (!restoring_.lock(deadline).ok()) return 0;
   const Mutex::Guard guard(restoring_, Mutex::Adopt());
   collect_damaged();
-  size_t whole = 0;
-  bool room = true;
-  std::vector<RepairJob> later;
-  std::vector<std::string> nowhere;
-  while (room && services_.runtime.clock().now() < deadline) {
-    auto job = queue_.take(Kind::kPiece, services_.runtime.clock().now());
-    if (!job) break;
-    if (job->given_up && !needs_repair(job->piece)) continue;
-    const Found found = restore(job->piece, deadline);
-    room = found != Found::kNoRoom;
-    if (found == Found::kFetched || found == Found::kGone) {
-      ++whole;
-    } else if (found == Found::kNowhere) {
-      nowhere.push_back(job->piece);
-      queue_.give_up(std::move(*job), time_of_next_attempt());
-    } else {
-      later.push_back(std::move(*job));
-    }
+  const Clock& clock = services_.runtime.clock();
+  for (auto each = given_up_pieces_.begin(); each != given_up_pieces_.end();) {
+    const bool is_due = each->second <= clock.now();
+    if (is_due && needs_repair(each->first)) damaged_pieces_.insert(each->first);
+    each = is_due ? given_up_pieces_.erase(each) : std::next(each);
   }
-  for (RepairJob& job : later)
-    queue_.add(std::move(job), services_.runtime.clock().now());
+  size_t whole = 0;
+  std::vector<std::string> nowhere;
+  for (size_t left = damaged_pieces_.size(); left > 0 && clock.now() < deadline; --left) {
+    const auto next = damaged_pieces_.upper_bound(last_piece_);
+    last_piece_ = next == damaged_pieces_.end() ? *damaged_pieces_.begin() : *next;
+    const Found found = restore(last_piece_, deadline);
+    if (found == Found::kNoRoom) break;
+    if (found == Found::kNowhere) {
+      nowhere.push_back(last_piece_);
+      given_up_pieces_[last_piece_] = time_of_next_attempt();
+    } else if (found == Found::kFetched || found == Found::kGone) {
+      ++whole;
+    } else {
+      continue;
+    }
+    damaged_pieces_.erase(last_piece_);
+  }
   restored_ += whole;
   given_up_ += nowhere.size();
   std::erase_if(nowhere, [this](const std::string& key) { return unrepairable_.contains(key); });

@@ -14,7 +14,6 @@
 // All calls run on the reactor; those that yield say so.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -27,7 +26,7 @@
 #include "replica/chunks/chunks.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
-#include "replica/repair/repair_queue.h"
+#include "replica/repair/missing_bodies.h"
 #include "replica/services.h"
 
 namespace drumlin::replica {
@@ -37,7 +36,7 @@ class Repair {
   // All arguments must outlive it.
   Repair(Services& services, Loop& loop, const Groups& groups, Space& space, Chunks& chunks);
 
-  // Works through the queue until `stop`, in a fiber of its own.
+  // Fetches what is missing or damaged until `stop`. Yields.
   void run(Cancellation& stop);
 
   // --- Large bodies
@@ -49,37 +48,25 @@ class Repair {
   // with Reason::kDriveAway, on the drives that could be asked. kNoSpace.
   Status complete(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                   Rate rate = Rate::kUnlimited);
-  // Like complete(), for a body that an entry or a snapshot waits for. If the leader has lost it
-  // and the other replicas are silent, it is left to want(), and the result is kNotFound too.
-  // Waiting would stop the whole shard for one body, perhaps for ever. While a body of the shard is
-  // overdue, only the leader is asked here.
+  // Like complete(), for the first attempt. If the leader has lost the body and the other replicas
+  // are silent, it is deferred, and the result is kNotFound too. While a body of the shard is
+  // deferred, only the leader is asked here.
   Status complete_or_defer(uint32_t shard, const shard::LargeBody& body, Instant deadline,
                            Rate rate = Rate::kUnlimited);
-  // Like complete(), but in the background.
+
+  // These do not yield.
+
+  MissingBodies& missing() { return missing_; }
+  const MissingBodies& missing() const { return missing_; }
+  // Looks for the body on this node's drives, and fetches what it lacks, in the background.
   void want(uint32_t shard, const shard::LargeBody& body);
-  // Bodies of this shard that were given up may be requested again at once.
-  void forget_given_up(uint32_t shard);
-  // The body is gone or complete, and needs no chunks any more.
-  void forget(uint32_t shard, uint64_t body);
-  // Whether any body is queued, or its chunks are being fetched.
-  bool fetching() const { return completing_ || queue_.waiting(RepairJob::Kind::kBody) > 0; }
-  // Whether a body of the shard may be on a drive that is away, and nowhere else.
-  bool awaits_drive(uint32_t shard) const;
-  // Whether the last attempt to fetch the body has failed, so that another is planned.
-  bool has_failed_for(uint32_t shard, uint64_t body) const;
-  // Whether bodies are being fetched or awaited.
-  bool completing() const { return fetching() || !unfetched(Lack::kAway).empty(); }
-  // The number of bodies with a chunk that no replica has.
-  size_t bodies_given_up() const { return unfetched(Lack::kNowhere).size(); }
-  // The number of bodies that only a drive that is away may have.
-  size_t bodies_on_absent_drives() const { return unfetched(Lack::kAway).size(); }
-  // With those that wait for a node that does not answer, or for space.
-  size_t bodies_awaited() const {
-    return bodies_on_absent_drives() + unfetched(Lack::kOverdue).size();
-  }
-  // Whether all bodies and pieces that were found missing or damaged are here again.
-  bool lacks_nothing() const {
-    return !completing() && bodies_given_up() == 0 && tally().waiting == 0 && unrepairable_.empty();
+  // The same for the body of an entry that has arrived, whose chunks may be on their way.
+  void expect(uint32_t shard, const shard::LargeBody& body, LogIndex entry);
+  // The bodies of this shard that were given up are due at once.
+  void retry_given_up(uint32_t shard);
+  // Whether all bodies of the shard, and all pieces, that were found missing or damaged are here.
+  bool lacks_nothing(uint32_t shard) const {
+    return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty();
   }
 
   // --- Damaged pieces
@@ -97,9 +84,7 @@ class Repair {
     uint64_t given_up = 0;
     size_t waiting = 0;  // now
   };
-  Tally tally() const {
-    return {found_, restored_, given_up_, queue_.waiting(RepairJob::Kind::kPiece)};
-  }
+  Tally tally() const { return {found_, restored_, given_up_, damaged_pieces_.size()}; }
   // Objects with damaged pieces that no other replica has, as "bucket/key" in order. Objects that
   // were written again or removed since are left out. Yields.
   std::vector<std::string> unrepairable();
@@ -112,12 +97,8 @@ class Repair {
  private:
   // The result of asking the other replicas. Of several answers, the highest value counts.
   enum class Found : uint8_t { kFetched, kNowhere, kAway, kNotYet, kNoRoom, kGone };
-  // Why the last attempt to fetch a body has failed.
-  enum class Lack : uint8_t { kOverdue, kAway, kNowhere };
-  using BodySet = std::set<std::pair<uint32_t, uint64_t>>;  // shard and body
-  const BodySet& unfetched(Lack lack) const { return unfetched_.at(static_cast<size_t>(lack)); }
-  void note_lack(uint32_t shard, uint64_t body, std::optional<Lack> lack);
-  void retry_awaited(uint32_t shard);
+  using State = MissingBodies::State;
+  void retry_all(uint32_t shard, State from, State to);
   void probe_absent_drives();
   using Take = std::function<Found(const Result<Blob>& answer)>;
   std::vector<NodeId> others(uint32_t shard) const;
@@ -132,7 +113,8 @@ class Repair {
                   const std::vector<uint32_t>& numbers, Instant deadline, Rate rate);
   std::optional<Blob> ask_other_site(const bodies::BodyKey& body, Instant deadline);
   Instant time_of_next_attempt() const;
-  void complete_next(RepairJob job);
+  void work(Cancellation& stop, bool restores_pieces);
+  void attempt(const MissingBodies::Body& body);
   bool is_damaged(const drives::FileId& id) const;
   std::optional<drives::FileId> damaged_file_of(const std::string& key) const;
   Found restore_file(const drives::FileId& id, Instant deadline);
@@ -146,11 +128,12 @@ class Repair {
   const Groups& groups_;
   Space& space_;
   Chunks& chunks_;
-  RepairQueue queue_;
-  std::array<BodySet, 3> unfetched_;  // by Lack
-  WaitQueue wanted_;                  // run() waits here
+  MissingBodies missing_;
+  std::set<std::string> damaged_pieces_;  // by their keys in the kv
+  std::string last_piece_;                // that was tried; the next round begins behind it
+  std::map<std::string, Instant> given_up_pieces_;  // with the time of their next attempt
+  WaitQueue wanted_;                                // run() waits here
   Mutex restoring_;
-  bool completing_ = false;                 // a body was taken from the queue, and is not done yet
   std::vector<std::string> damaged_files_;  // not queued yet
   bool other_site_is_away_ = false;         // at the last question
   uint64_t found_ = 0;

@@ -5,7 +5,6 @@
 
 #include "base/hash/digest.h"
 #include "replica/chunks/chunk_tracker.h"
-#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 
@@ -67,36 +66,6 @@ void Snapshots::sweep(bool room) {
   rows_left_ = false;
 }
 
-Status Snapshots::get_chunks(const SnapshotPart& part) {
-  if (loop_.bodies() == nullptr) return {};
-  const Duration timeout =
-      services_.runtime.buggify("replica.hasty_snapshot") ? 10ms : kPartTimeout * 8 / 10;
-  const Instant deadline = after(services_.runtime.clock(), timeout);
-  std::vector<shard::LargeBody> named;
-  for (const SnapshotPart::Row& row : part.rows) {
-    auto body = shard::large_body_in_row(row.key, row.value);
-    if (!body.ok()) return {Code::kAborted, body.status().message()};
-    if (*body && !(*body)->coded()) named.push_back(std::move(**body));
-  }
-  if (named.empty()) return {};
-  for (const auto& body : loop_.bodies()->incomplete(part.shard, std::move(named))) {
-    const Status here = loop_.bodies()->complete(part.shard, body, deadline);
-    // As in gate.h: a voter fetches what it has no room for later.
-    if (here.is(Code::kNoSpace) && core_.is_voter()) continue;
-    if (here.is(Code::kUnavailable) || here.is(Code::kNoSpace)) {
-      services_.runtime.probe("replica.snapshot_awaits_chunks");
-      return {Code::kExhausted, "fetching the chunks of large bodies"};
-    }
-    // The shard's other objects need this replica, so it does not wait for chunks that are lost or
-    // on a drive that is away. Repair keeps looking for them, and holds back the end of a move.
-    if (!here.ok() && !here.is(Reason::kDriveAway)) {
-      services_.observer.log.error("raft", "a snapshot refers to chunks that no replica has sent",
-                                   {{"shard", group_}, {"why", here.message()}});
-    }
-  }
-  return {};
-}
-
 Status Snapshots::begin(const SnapshotPart& part) {
   // Pieces are offered without hashes only if nothing has happened to them since that round.
   const bool follows = incoming_ && incoming_->whole && incoming_->transfer == part.continues;
@@ -111,7 +80,7 @@ Status Snapshots::begin(const SnapshotPart& part) {
 Result<std::vector<uint32_t>> Snapshots::stage(const SnapshotPart& part) {
   std::vector<uint32_t> lacking = applier_.lacking(part.rows);
   if (!lacking.empty()) return lacking;
-  DRUMLIN_TRY(get_chunks(part));
+  if (loop_.bodies() != nullptr) DRUMLIN_TRY(loop_.bodies()->await_bodies_of(part));
   for (const SnapshotPart::Row& row : part.rows)
     unflushed_bytes_ += row.value.size();
   // The kv flushes by the size of its rows, which says nothing about the bodies that a crash costs.

@@ -14,7 +14,7 @@
 //     the rounds get shorter.
 //
 // Chunks of large bodies are not in the snapshot. The receiver fetches the chunks that it lacks
-// from any replica, and acknowledges a part only when it has all of them.
+// from any replica, after it has installed the rows (repair/missing_bodies.h).
 //
 // The received state is checked by a hash over all rows, and against the shard's own records.
 #pragma once
@@ -33,6 +33,7 @@ namespace drumlin::replica {
 
 class Snapshots {
  public:
+  static constexpr Duration kPartTimeout = 10s;
   // The shard now has the durable state after entry `index`, of `term`. Must not yield.
   using Installed = std::function<void(LogIndex index, Term term)>;
   // All arguments must outlive it and the fibers that use it.
@@ -60,7 +61,6 @@ class Snapshots {
   void stop() { stopped_ = true; }
 
  private:
-  static constexpr Duration kPartTimeout = 10s;
   // Adds the rows of a part to the hash over all rows of a snapshot.
   static uint64_t hash_with(uint64_t hash, const SnapshotPart& part);
 
@@ -90,7 +90,6 @@ class Snapshots {
   Result<SnapshotReply> take(const SnapshotPart& part);
   Status begin(const SnapshotPart& part);
   Result<std::vector<uint32_t>> stage(const SnapshotPart& part);
-  Status get_chunks(const SnapshotPart& part);
 
   Services& services_;
   Loop& loop_;

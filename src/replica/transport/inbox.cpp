@@ -51,6 +51,9 @@ void Inbox::on_message(NodeId from, uint8_t kind, Buffer payload) {
     case kAudited:
       take_audited(from, payload.view());
       return;
+    case kReceipt:
+      parts_.receipts.take(from, payload.view());
+      return;
     case kNews:
       if (parts_.services.on_news) parts_.services.on_news(Reader(payload.view()).u32());
       return;
@@ -83,9 +86,21 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
       continue;
     }
     if (entries) parts_.space.took(entry_bytes(message.message));
-    if (group->life().follows(message.message))
-      parts_.gate.step(*group, std::move(message.message));
+    if (group->life().follows(message.message) && group->life().occupy())
+      pass_on(*group, std::move(message.message));
   }
+}
+
+// The missing bodies are noted first, so that the answer to the leader tells of them.
+void Inbox::pass_on(Group& group, raft::Message message) {
+  if (!message.entries.empty() && parts_.gate.applies_to(group))
+    return parts_.gate.step(group, std::move(message));
+  for (const raft::Entry& entry : message.entries) {
+    if (entry.index <= group.applied()) continue;
+    for (const shard::LargeBody& body : shard::chunks_in(entry.command()))
+      parts_.repair.expect(static_cast<uint32_t>(group.id().value()), body, entry.index);
+  }
+  group.step(std::move(message));
 }
 
 void Inbox::keep_required_entries(const Group& group, raft::Message& message) const {

@@ -9,7 +9,7 @@
 // a leader began to refuse writes, which stand in the way of deletes.
 #pragma once
 
-#include "replica/chunks/gate.h"
+#include "replica/chunks/older_levels/gate.h"
 #include "replica/disk/catch_up.h"
 #include "replica/disk/disk_health.h"
 #include "replica/disk/space.h"
@@ -32,6 +32,7 @@ class Inbox {
     CatchUp& catch_up;
     Chunks& chunks;
     Repair& repair;
+    Receipts& receipts;
   };
   // Serves the requests from now on.
   explicit Inbox(const Parts& parts);
@@ -42,6 +43,7 @@ class Inbox {
  private:
   Group* find(GroupId group) const;
   void take_raft(NodeId from, const Blob& payload);
+  void pass_on(Group& group, raft::Message message);
   void take_audited(NodeId from, std::string_view payload);
   void keep_required_entries(const Group& group, raft::Message& message) const;
   void drop_undecodable(NodeId from, const Status& why);

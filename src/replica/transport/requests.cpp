@@ -30,7 +30,7 @@ Status Requests::check_level(Group& group, uint32_t level) const {
           "the shard has not reached " + name + " yet: it does once all of its nodes are up"};
 }
 
-// Returns when this node has the chunks that the command names.
+// Returns when this node and a quorum of the members have the bodies that the command names.
 Status Requests::admit_command(const Group& group, std::string_view command, Instant deadline) {
   DRUMLIN_TRY(space_.admit(command));
   if (!health_.majority_has_room(group) && shard::takes_space(command))
@@ -39,6 +39,7 @@ Status Requests::admit_command(const Group& group, std::string_view command, Ins
     const Status here = repair_.complete(static_cast<uint32_t>(group.id().value()), body, deadline);
     if (!here.ok())
       return {here.is(Code::kNoSpace) ? Code::kNoSpace : Code::kUnavailable, here.message()};
+    DRUMLIN_TRY(receipts_.await_quorum(group, body, deadline));
   }
   return {};
 }
@@ -70,7 +71,9 @@ Status Requests::finish_body(uint32_t shard, const shard::LargeBody& body, Insta
   Group* const group = find(shard);
   if (group == nullptr || !group->life().occupy()) return {Code::kUnavailable, "not a replica"};
   DRUMLIN_TRY(repair_.complete(shard, body, deadline));
-  repair_.forget(shard, body.number);  // a stray copy may have supplied a body that was given up
+  // A stray copy may have supplied a body that was given up.
+  repair_.missing().remove(shard, body.number);
+  receipts_.send(*group, body);
   return {};
 }
 

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "replica/chunks/receipts.h"
 #include "replica/disk/disk_health.h"
 #include "replica/disk/space.h"
 #include "replica/group.h"
@@ -17,8 +18,13 @@ class Requests {
  public:
   // All arguments must outlive it.
   Requests(const Services& services, const Groups& groups, Space& space, DiskHealth& health,
-           Repair& repair)
-      : services_(services), groups_(groups), space_(space), health_(health), repair_(repair) {}
+           Repair& repair, Receipts& receipts)
+      : services_(services),
+        groups_(groups),
+        space_(space),
+        health_(health),
+        repair_(repair),
+        receipts_(receipts) {}
 
   // Before this call the node leads no shard and answers no request.
   void admit() { admitted_ = true; }
@@ -40,6 +46,7 @@ class Requests {
   Space& space_;
   DiskHealth& health_;
   Repair& repair_;
+  Receipts& receipts_;
   bool admitted_ = false;
 };
 

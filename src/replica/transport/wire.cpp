@@ -42,6 +42,7 @@ void fill(rpc::RopeBuilder& builder, wire::RaftMessage::Builder out, const Group
   out.setMark(m.mark);
   out.setNeedsSnapshot(m.needs_snapshot);
   out.setCanLead(m.can_lead);
+  out.setLacksFrom(m.lacks_from.value());
   out.setTransfer(m.transfer);
   out.setUsesBounds(!m.from_older_peer);
   out.setHasWholeTerm(m.has_whole_term);
@@ -77,7 +78,7 @@ uint32_t words_of(const Blob& bytes) {
 // costs time.
 uint32_t words_of(std::span<const GroupMessage> batch) {
   constexpr uint32_t kRoot = 3;  // pointer, struct, tag of the list
-  constexpr uint32_t kMessage = 13;
+  constexpr uint32_t kMessage = 14;
   constexpr uint32_t kEntry = 3;
   uint32_t words = kRoot;
   for (const GroupMessage& item : batch) {
@@ -110,6 +111,7 @@ Status read(wire::RaftMessage::Reader in, const Blob& frame, size_t& room, Group
   m.mark = in.getMark();
   m.needs_snapshot = in.getNeedsSnapshot();
   m.can_lead = in.getCanLead();
+  m.lacks_from = LogIndex(in.getLacksFrom());
   m.transfer = in.getTransfer();
   m.from_older_peer = !in.getUsesBounds();
   m.has_whole_term = in.getHasWholeTerm();

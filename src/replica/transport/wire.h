@@ -32,8 +32,9 @@ inline constexpr uint8_t kRaftBulk = 2;     // entries
 // What room the sender lacks, as disk/disk_health.h defines it. Valid for kDiskFullFor.
 inline constexpr uint8_t kDiskFull = 6;
 inline constexpr Duration kDiskFullFor = 2s;
-inline constexpr uint8_t kAudited = 7;  // an Audited
-inline constexpr uint8_t kNews = 18;    // u32 shard: see Services::on_news
+inline constexpr uint8_t kAudited = 7;   // an Audited
+inline constexpr uint8_t kNews = 18;     // u32 shard: see Services::on_news
+inline constexpr uint8_t kReceipt = 98;  // see chunks/receipts.h
 
 // The approximate size of an entry on the wire and in the log.
 size_t entry_bytes(const raft::Entry& entry);

@@ -45,4 +45,10 @@ inline bool valid_namespace(std::string_view name) {
          });
 }
 
+// Sets that member of an answer of the API which names the bucket or namespace.
+void name_bucket(std::string_view stored, auto& answer) {
+  if (is_namespace(stored)) answer.namespace_ = namespace_of_bucket(stored);
+  if (!is_namespace(stored)) answer.bucket = stored;
+}
+
 }  // namespace drumlin::shard

@@ -12,6 +12,9 @@
 
 namespace drumlin::shard {
 
+enum class BodyFate : uint8_t { kCopied, kCoded, kDeleted };
+// REQUIRES: the entry that began the body is applied.
+Result<BodyFate> fate_of_body(const kv::View& view, const Keys& keys, uint64_t number);
 // Whether replicas must keep the body's chunks: it is a draft, or belongs to an object or a part
 // and is not coded. Once false for a body whose entry is applied, it stays so.
 Result<bool> needs_copies(const kv::View& view, const Keys& keys, uint64_t number);

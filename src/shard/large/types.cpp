@@ -67,12 +67,18 @@ Result<std::optional<LargeBody>> read_large_body(const kv::View& view, const Key
   return read_value<LargeBody>(view, keys.large_body(number), "large body");
 }
 
-Result<bool> needs_copies(const kv::View& view, const Keys& keys, uint64_t number) {
+Result<BodyFate> fate_of_body(const kv::View& view, const Keys& keys, uint64_t number) {
   // Read the draft first: an entry that is applied in between may turn it into a body.
   DRUMLIN_ASSIGN(const auto draft, view.get(keys.draft(number)));
-  if (draft) return true;
+  if (draft) return BodyFate::kCopied;
   DRUMLIN_ASSIGN(const auto body, read_large_body(view, keys, number));
-  return body && !body->coded();
+  if (!body) return BodyFate::kDeleted;
+  return body->coded() ? BodyFate::kCoded : BodyFate::kCopied;
+}
+
+Result<bool> needs_copies(const kv::View& view, const Keys& keys, uint64_t number) {
+  DRUMLIN_ASSIGN(const BodyFate fate, fate_of_body(view, keys, number));
+  return fate == BodyFate::kCopied;
 }
 
 Result<Leftovers> leftovers(const kv::View& view, const Keys& keys) {

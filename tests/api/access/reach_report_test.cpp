@@ -44,7 +44,7 @@ ReachQuery reach_query(shard::GetUsersReply records, uint64_t owner = 0,
 json::array all_principals(ReachQuery query, size_t* pages = nullptr) {
   json::array out;
   for (;;) {
-    const json::object page = report_reach(query);
+    const json::object page = to_json(report_reach(query)).as_object();
     if (pages != nullptr) ++*pages;
     for (const json::value& each : page.at("principals").as_array())
       out.push_back(each);

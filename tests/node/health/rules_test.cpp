@@ -447,7 +447,12 @@ TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
       {R"({"unchecked":["shard 1"]})", "not_verified"},
   };
   for (const auto& [report, id] : cases) {
-    const Conditions found = judge_verification(boost::json::parse(report).as_object());
+    boost::json::value whole = to_json(schema::Verification());
+    const boost::json::value given = boost::json::parse(report);
+    for (const auto& member : given.as_object())
+      whole.as_object()[member.key()] = member.value();
+    const Conditions found =
+        judge_verification(schema::parse<schema::Verification>(schema::text_of(whole)).value());
     EXPECT_EQ(found.empty() ? "" : found.front().id, id) << report;
     EXPECT_EQ(is_healthy(found), found.empty()) << report;
   }
@@ -471,7 +476,7 @@ TEST(HealthConditions, SurviveJsonAndMergeByTheirWords) {
   one.lose({3});
   two.lose({3});
   two.facts.audit_refuses = true;
-  const auto read = conditions_from_json(to_json(judge(two.facts)));
+  const auto read = conditions_from_json(to_json(to_schema(judge(two.facts))));
   ASSERT_TRUE(read.ok());
   Conditions all = judge(one.facts);
   merge(all, *read);

@@ -69,11 +69,12 @@ struct ChunksTest : ::testing::Test {
   ~ChunksTest() override { world.scheduler().kill(world.domain()); }
 
   // Node 1 with shard 0, in which `voters` vote.
-  void open(std::vector<NodeId> voters) {
+  void open(std::vector<NodeId> voters, uint32_t known_level = Options().known_level) {
     Options options;
     options.self = NodeId(1);
     options.alone = voters.size() == 1;
     options.reader_patience = 60s;
+    options.known_level = known_level;
     storage = std::make_unique<drumlin::test::Storage>(wal::Wal::Options{}, 1);
     world.its_disk = &storage->disk();
     storage->disk().free_bytes = uint64_t{1} << 40;
@@ -440,15 +441,16 @@ TEST_F(RepairTest, MissingChunksAreFetched) {
   EXPECT_EQ(read(body, 0)->view(), chunks[0]);
 }
 
-// A follower.
+// A follower below the feature level of receipts.
 struct GateTest : ChunksTest {
-  void SetUp() override { open({NodeId(1), NodeId(2)}); }
+  void SetUp() override { open({NodeId(1), NodeId(2)}, shard::kReceipts - 1); }
   void receive(std::vector<std::string> commands) {
     raft::Message m;
     m.type = raft::MessageType::kAppend;
     m.from = NodeId(2);
     m.to = NodeId(1);
     m.term = Term(1);
+    m.commit = commit;
     for (std::string& command : commands) {
       m.entries.push_back({Term(1), LogIndex(m.entries.size() + 1), raft::EntryKind::kCommand,
                            Blob(std::move(command))});
@@ -457,6 +459,7 @@ struct GateTest : ChunksTest {
     batch.push_back({GroupId(0), std::move(m)});
     services->nodes.on_message(NodeId(2), kRaftBulk, encode_batch(batch).joined());
   }
+  LogIndex commit;
   LogIndex last() { return set->group(0)->core().last_index(); }
   const uint64_t first = shard::body_number(LogIndex(1), Term(1));  // begun by the first entry
 };
@@ -519,7 +522,7 @@ TEST_F(GateTest, AnEntryWhoseChunksDidNotComeIsAcceptedWhenItIsSentAgain) {
 }
 
 struct GateOfThreeTest : GateTest {
-  void SetUp() override { open({NodeId(1), NodeId(3), NodeId(2)}); }
+  void SetUp() override { open({NodeId(1), NodeId(3), NodeId(2)}, shard::kReceipts - 1); }
 };
 
 // Node 3 may be cut off, and the entries would wait as long as it is asked.
@@ -540,6 +543,68 @@ TEST_F(GateOfThreeTest, AChunkThatTheLeaderLacksComesFromAnotherReplica) {
   world.run([&] { world.sleep_for(2s).ignore(); });
   EXPECT_EQ(last(), LogIndex(2));
   EXPECT_TRUE(read(first, 0).ok());
+}
+
+// A follower of a shard that has the feature level of receipts.
+struct CurrentFollowerTest : GateTest {
+  void SetUp() override {
+    open({NodeId(1), NodeId(2)});
+    commit = LogIndex(1);
+    receive({entries[0]});
+    settle();
+    ASSERT_EQ(set->group(0)->applier().level(), shard::kReceipts);
+  }
+  const uint64_t body = shard::body_number(LogIndex(2), Term(1));
+  const std::vector<std::string> entries = {
+      entry_of(shard::RaiseLevel{shard::kReceipts, "receipts"}),
+      entry_of(shard::BeginBody{"b", 1, 1, 1, 1}), entry_of(put(body_of(body, {chunks[0]})))};
+};
+
+TEST_F(CurrentFollowerTest, TakesAnEntryAtOnceAndTellsItsLeaderThatTheBodyIsMissing) {
+  receive(entries);
+  settle();
+  EXPECT_EQ(last(), LogIndex(3));
+  EXPECT_EQ(sent.back().index, LogIndex(3));
+  EXPECT_EQ(sent.back().lacks_from, LogIndex(3));
+  set->others = chunks[0];
+  tidy_up();
+  EXPECT_EQ(read(body, 0)->view(), chunks[0]);
+  receive({});
+  settle();
+  EXPECT_EQ(sent.back().lacks_from, LogIndex());
+}
+
+struct ReceiptsTest : GateOfThreeTest {
+  Status await_quorum(Receipts& receipts) {
+    Status out;
+    world.run([&] { out = receipts.await_quorum(*set->group(0), body_of(first, chunks), kNever); });
+    return out;
+  }
+};
+
+TEST_F(ReceiptsTest, TheLeadersOwnCopyIsNoQuorum) {
+  Outbox outbox(*services, {});
+  Receipts receipts(*services, outbox);
+  EXPECT_TRUE(await_quorum(receipts).is(Code::kUnavailable));
+  set->others = Status(Code::kNoSpace, "full");
+  EXPECT_TRUE(await_quorum(receipts).is(Code::kNoSpace));
+  set->others = std::string();
+  set->lacking = NodeId(2);
+  EXPECT_TRUE(await_quorum(receipts).ok());
+}
+
+TEST_F(ReceiptsTest, OnlyThoseOfVotersForTheSameBytesCountAndEachOnce) {
+  Outbox outbox(*services, {});
+  Receipts receipts(*services, outbox);
+  receipts.take(NodeId(4), receipt_for(GroupId(0), body_of(first, chunks)));
+  receipts.take(NodeId(2), receipt_for(GroupId(0), body_of(first, {chunks[1]})));
+  receipts.take(NodeId(3), receipt_for(GroupId(1), body_of(first, chunks)));
+  EXPECT_FALSE(await_quorum(receipts).ok());
+  receipts.take(NodeId(2), receipt_for(GroupId(0), body_of(first, chunks)));
+  const size_t calls = set->calls;
+  EXPECT_TRUE(await_quorum(receipts).ok());
+  EXPECT_EQ(set->calls, calls);
+  EXPECT_FALSE(await_quorum(receipts).ok());
 }
 
 // The others that have them may have stopped already.

@@ -29,8 +29,13 @@ TEST(VerdictOfMajority, NeedsAMajorityAndLeavesStraysToTheLeader) {
       {{kStray, kStray}, 3, kStray},
       {{kGarbage, kGarbage, kStray}, 3, kStray},
   };
-  for (size_t i = 0; i < cases.size(); ++i)
-    EXPECT_EQ(verdict_of_majority(cases[i].votes, cases[i].voters), cases[i].verdict) << i;
+  for (size_t i = 0; i < cases.size(); ++i) {
+    std::vector<shard::Verdict> votes = cases[i].votes;
+    votes.resize(cases[i].voters, kUndecided);
+    const bool deletes =
+        decide({}, testimonies_of(votes), drives::Quorum::kMajority).proof.has_value();
+    EXPECT_EQ(deletes ? kGarbage : verdict_of_majority(votes), cases[i].verdict) << i;
+  }
 }
 
 TEST(SuccessorOfSlot, FollowsThePlanner) {

@@ -11,10 +11,17 @@ namespace drumlin::replica {
 namespace {
 
 TEST(CopyProof, AStrayGoesOnlyOnTheWordOfAMajority) {
-  using enum StrayVerdict;
+  enum Verdict : uint8_t { kKeep, kHandOver, kDelete };
+  const auto judge = [](const std::vector<CopyState>& voters, bool fragments_suffice) {
+    std::vector<drives::Testimony> said;
+    for (const CopyState state : voters)
+      said.push_back(testimony_of(state, fragments_suffice));
+    const drives::Decision decision = decide({}, said, drives::Quorum::kMajority);
+    return decision.proof ? kDelete : decision.hand_over ? kHandOver : kKeep;
+  };
   // A letter for each voter, in the order of CopyState.
   constexpr std::string_view kLetters = "?uhlc";
-  const std::vector<std::pair<std::string_view, StrayVerdict>> cases = {
+  const std::vector<std::pair<std::string_view, Verdict>> cases = {
       {"?", kKeep},       {"u", kDelete},   {"h", kDelete},     {"l", kHandOver},
       {"???", kKeep},     {"h??", kKeep},   {"u??", kKeep},     {"hh?", kDelete},
       {"hu?", kDelete},   {"uul", kDelete}, {"ull", kHandOver}, {"hhl", kHandOver},
@@ -24,10 +31,10 @@ TEST(CopyProof, AStrayGoesOnlyOnTheWordOfAMajority) {
     std::vector<CopyState> voters;
     for (const char letter : letters)
       voters.push_back(static_cast<CopyState>(kLetters.find(letter)));
-    EXPECT_EQ(judge_stray(voters, /*fragments_suffice=*/false), verdict) << letters;
+    EXPECT_EQ(judge(voters, /*fragments_suffice=*/false), verdict) << letters;
   }
   const std::vector<CopyState> coded(3, CopyState::kInFragments);
-  EXPECT_EQ(judge_stray(coded, /*fragments_suffice=*/true), kDelete);
+  EXPECT_EQ(judge(coded, /*fragments_suffice=*/true), kDelete);
 }
 
 TEST(Adoption, ComparesFilesWithTheChecksumsOfTheirRow) {

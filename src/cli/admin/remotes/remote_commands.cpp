@@ -23,11 +23,10 @@ Status wrong_flags(std::string message) {
   return {Code::kInvalidArgument, std::move(message)};
 }
 
-Result<json::object> get_remote(Runtime& runtime, const Settings& settings, const std::string& name,
-                                bool of_tier) {
-  DRUMLIN_ASSIGN(json::object out, ask_json(runtime, settings, "GET", path_of_remote(name)));
-  if (of_tier && !out.contains("tier"))
-    return wrong_flags(name + " is no tier: use `drumlin admin remote`");
+Result<schema::Remote> get_remote(Runtime& runtime, const Settings& settings,
+                                  const std::string& name, bool of_tier) {
+  DRUMLIN_ASSIGN(schema::Remote out, ask_node(runtime, settings, "GET", path_of_remote(name)));
+  if (of_tier && !out.tier) return wrong_flags(name + " is no tier: use `drumlin admin remote`");
   return out;
 }
 
@@ -101,25 +100,24 @@ void take_keys_from_environment(json::object& out) {
   out["secret"] = environment["AWS_SECRET_ACCESS_KEY"];
 }
 
-std::string abilities_in_words(const json::object& abilities) {
-  std::vector<std::string> out{"region " + name_for_terminal(text_in(abilities, "region"))};
-  if (optional_flag(abilities, "virtual_hosts")) out.emplace_back("bucket in the host name");
-  const auto add = [&](const char* name, const char* yes, const char* no) {
-    if (abilities.contains(name)) out.emplace_back(optional_flag(abilities, name) ? yes : no);
+std::string abilities_in_words(const schema::RemoteAbilities& abilities) {
+  std::vector<std::string> out{"region " + name_for_terminal(abilities.region)};
+  if (abilities.virtual_hosts) out.emplace_back("bucket in the host name");
+  const auto add = [&](std::optional<bool> tried, const char* yes, const char* no) {
+    if (tried) out.emplace_back(*tried ? yes : no);
   };
-  add("writes", "takes writes", "refuses writes");
-  add("tags", "takes tags", "refuses tags");
-  add("verifies_md5", "verifies checksums", "verifies no checksums");
-  if (const std::string_view versions = optional_text(abilities, "versions"); !versions.empty())
+  add(abilities.writes, "takes writes", "refuses writes");
+  add(abilities.tags, "takes tags", "refuses tags");
+  add(abilities.verifies_md5, "verifies checksums", "verifies no checksums");
+  if (const std::string_view versions = abilities.versions; !versions.empty())
     out.emplace_back(versions == "kept" ? "keeps versions" : "keeps no versions");
   return fmt::format("  when last tried: {}\n", join(out, ", "));
 }
 
-void print_findings(const json::object& done) {
-  if (const json::value* const abilities = done.if_contains("abilities"))
-    fmt::print("{}", abilities_in_words(abilities->as_object()));
-  for (const json::value& each : optional_list(done, "warnings"))
-    fmt::print(stderr, "warning: {}\n", name_for_terminal(std::string(each.as_string())));
+void print_findings(const schema::RemoteChange& done) {
+  if (done.abilities) fmt::print("{}", abilities_in_words(*done.abilities));
+  for (const std::string& each : done.warnings)
+    fmt::print(stderr, "warning: {}\n", name_for_terminal(each));
 }
 
 std::string place_of(const json::object& settings) {
@@ -138,19 +136,18 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
     const std::string path = path_of_remote(command.name);
     json::object wanted;
     if (!adds) {
-      DRUMLIN_ASSIGN(const json::object now,
+      DRUMLIN_ASSIGN(const schema::Remote now,
                      get_remote(runtime, settings, command.name, command.of_tier));
-      if (!now.contains("settings")) return wrong_flags("the remote does not exist: add it");
-      wanted = now.at("settings").as_object();
+      if (!now.settings) return wrong_flags("the remote does not exist: add it");
+      wanted = now.settings->as_object();
     }
     DRUMLIN_TRY(take_flags(command, wanted));
     if (adds) take_keys_from_environment(wanted);
     const std::string target =
         fmt::format("{}?only-new={}&no-check={}", path, adds, command.no_check);
-    DRUMLIN_ASSIGN(const json::object done,
-                   ask_json(runtime, settings, "PUT", target, json::serialize(wanted)));
-    fmt::print("{} {} {}\n", command.of_tier ? "tier" : "remote", command.name,
-               text_in(done, "outcome"));
+    DRUMLIN_ASSIGN(const schema::RemoteChange done,
+                   ask_node(runtime, settings, "PUT", target, json::serialize(wanted)));
+    fmt::print("{} {} {}\n", command.of_tier ? "tier" : "remote", command.name, done.outcome);
     print_findings(done);
     if (!optional_text(wanted, "session_token").empty()) {
       fmt::print(stderr,
@@ -165,18 +162,18 @@ int run_admin_remote_change(const Settings& settings, const std::string& name,
                             const std::string& task, bool of_tier) {
   return run_steps([&](Runtime& runtime) -> Status {
     const std::string path = path_of_remote(name);
-    DRUMLIN_ASSIGN(const json::object now, get_remote(runtime, settings, name, of_tier));
+    DRUMLIN_ASSIGN(const schema::Remote now, get_remote(runtime, settings, name, of_tier));
     const bool removes = task == "remove";
-    DRUMLIN_ASSIGN(const json::object done, ask_json(runtime, settings, removes ? "DELETE" : "POST",
-                                                     removes ? path : path + "/" + task));
+    DRUMLIN_ASSIGN(const schema::RemoteChange done,
+                   ask_node(runtime, settings, removes ? "DELETE" : "POST",
+                            removes ? path : path + "/" + task));
     if (task != "check") {
       fmt::print("{} {}d\n", name, task);
       return {};
     }
-    fmt::print("{} {}\n", name, now.contains("tier") ? "works" : "answers and accepts the keys");
+    fmt::print("{} {}\n", name, now.tier ? "works" : "answers and accepts the keys");
     print_findings(done);
-    if (now.contains("error"))
-      fmt::print("  last error: {}\n", name_for_terminal(text_in(now, "error")));
+    if (!now.error.empty()) fmt::print("  last error: {}\n", name_for_terminal(now.error));
     return {};
   });
 }
@@ -189,26 +186,25 @@ int run_admin_tier_unused(const Settings& settings, const std::string& name,
     uint64_t unused = 0;
     uint64_t bytes = 0;
     for (std::string target = first;;) {
-      DRUMLIN_ASSIGN(const json::object page, ask_json(runtime, settings, "GET", target));
-      listed += count_in(page, "listed");
-      for (const json::value& each : page.at("objects").as_array()) {
+      DRUMLIN_ASSIGN(const schema::UnusedObjects page, ask_node(runtime, settings, "GET", target));
+      listed += page.listed;
+      for (const schema::UnusedObject& each : page.objects) {
         ++unused;
-        bytes += count_in(each, "size");
-        fmt::print("{}\n", as_json ? json::serialize(each)
-                                   : name_for_terminal(text_in(each.as_object(), "key")));
+        bytes += each.size;
+        fmt::print("{}", as_json ? schema::text_of(each) : name_for_terminal(each.key) + "\n");
       }
-      if (page.contains("next")) {
-        target = first + "&after=" + percent_encode(text_in(page, "next"));
+      if (!page.next.empty()) {
+        target = first + "&after=" + percent_encode(page.next);
         continue;
       }
       fmt::print(stderr, "{} of {} objects ({}) below {}/{} are not needed here\n", unused, listed,
-                 format_bytes(bytes), name_for_terminal(text_in(page, "bucket")),
-                 name_for_terminal(text_in(page, "folder")));
+                 format_bytes(bytes), name_for_terminal(page.bucket),
+                 name_for_terminal(page.folder));
       if (unused == 0) return {};
       fmt::print(stderr,
                  "Only this cluster was asked, and its present and former sites if they answered. "
                  "Before you delete the objects, be sure that {}\n",
-                 optional_flag(page, "own_folder")
+                 page.own_folder
                      ? "no other cluster has that id: one that an earlier release has restored or "
                        "detached may have it"
                      : "the cluster with that id will never run again: if it was detached, they "
@@ -218,35 +214,30 @@ int run_admin_tier_unused(const Settings& settings, const std::string& name,
   });
 }
 
-std::string remotes_in_words(const json::array& remotes) {
+std::string remotes_in_words(const std::vector<schema::Remote>& remotes) {
   constexpr std::string_view kRow = "{:<20} {:<7} {:<8} {:>9} {:>7}  {}\n";
   std::string out = fmt::format(kRow, "remote", "kind", "state", "backlog", "failed", "address");
-  for (const json::value& each : remotes) {
-    const json::object& remote = each.as_object();
-    const json::value* const settings = remote.if_contains("settings");
-    out +=
-        fmt::format(kRow, text_in(remote, "name"), settings ? text_in(*settings, "kind") : "-",
-                    text_in(remote, "state"), count_in(remote, "backlog"),
-                    count_in(remote, "failed"), settings ? place_of(settings->as_object()) : "-");
+  for (const schema::Remote& remote : remotes) {
+    const std::optional<json::value>& settings = remote.settings;
+    out += fmt::format(kRow, remote.name, settings ? text_in(*settings, "kind") : "-", remote.state,
+                       remote.backlog, remote.failed,
+                       settings ? place_of(settings->as_object()) : "-");
     if (const uint64_t limit = settings ? optional_count(*settings, "bytes_per_s") : 0)
       out += fmt::format("  limited to {} per second\n", format_bytes(limit));
-    if (settings != nullptr && optional_flag(*settings, "no_tags")) out += "  copies get no tags\n";
-    if (const json::value* const abilities = remote.if_contains("abilities"))
-      out += abilities_in_words(abilities->as_object());
-    if (const json::value* const tier = remote.if_contains("tier")) {
+    if (settings && optional_flag(*settings, "no_tags")) out += "  copies get no tags\n";
+    if (remote.abilities) out += abilities_in_words(*remote.abilities);
+    if (const auto& tier = remote.tier) {
       out += fmt::format("  stores {} in {}; {} wait to be moved; {} to be deleted\n",
-                         format_bytes(count_in(*tier, "bytes")),
-                         with_noun(count_in(*tier, "bodies"), "object"),
-                         format_bytes(count_in(*tier, "backlog_bytes")),
-                         with_noun(count_in(*tier, "to_delete"), "object"));
+                         format_bytes(tier->bytes), with_noun(tier->bodies, "object"),
+                         format_bytes(tier->backlog_bytes), with_noun(tier->to_delete, "object"));
     }
-    for (const json::value& sender : optional_list(remote, "buckets")) {
-      if (optional_flag(sender, "scanning"))
-        out += fmt::format("  all keys of {} are being looked at\n", text_in(sender, "bucket"));
+    for (const auto& sender : remote.buckets.value_or(std::vector<schema::RemoteSender>())) {
+      if (sender.scanning)
+        out += fmt::format("  all keys of {} are being looked at\n", sender.bucket);
     }
-    if (remote.contains("error")) {
-      out += fmt::format("  error: {}\n  next: {}\n", name_for_terminal(text_in(remote, "error")),
-                         text_in(remote, "remedy"));
+    if (!remote.error.empty()) {
+      out += fmt::format("  error: {}\n  next: {}\n", name_for_terminal(remote.error),
+                         remote.remedy.value_or(""));
     }
   }
   return out;
@@ -254,14 +245,11 @@ std::string remotes_in_words(const json::array& remotes) {
 
 int run_admin_remote_list(const Settings& settings, bool only_tiers, bool json) {
   return run_steps([&](Runtime& runtime) -> Status {
-    DRUMLIN_ASSIGN(json::object all, ask_json(runtime, settings, "GET", "/v1/remotes"));
-    json::array shown;
-    for (const json::value& each : all.at("remotes").as_array()) {
-      if (!only_tiers || each.as_object().contains("tier")) shown.push_back(each);
-    }
-    all["remotes"] = shown;
-    fmt::print("{}", json ? json::serialize(all) + "\n" : remotes_in_words(shown));
-    if (!json && !optional_flag(all, "complete"))
+    DRUMLIN_ASSIGN(schema::RemoteList all, ask_node(runtime, settings, "GET", "/v1/remotes"));
+    std::erase_if(all.remotes,
+                  [&](const schema::Remote& each) { return only_tiers && !each.tier; });
+    fmt::print("{}", json ? schema::text_of(all) : remotes_in_words(all.remotes));
+    if (!json && !all.complete)
       fmt::print("some shards do not answer, so these figures are lower bounds\n");
     return {};
   });

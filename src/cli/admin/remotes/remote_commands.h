@@ -36,6 +36,6 @@ int run_admin_tier_unused(const Settings& settings, const std::string& name,
 int run_admin_remote_list(const Settings& settings, bool only_tiers, bool json);
 
 // The table of `remote list`, for the list of GET /v1/remotes.
-std::string remotes_in_words(const json::array& remotes);
+std::string remotes_in_words(const std::vector<schema::Remote>& remotes);
 
 }  // namespace drumlin::cli

@@ -4,12 +4,12 @@ import { h } from "../lib/dom.js";
 import { clock } from "../lib/format.js";
 import { withState } from "./state.js";
 
-/** @import { History, Sample } from "../api/types.js" */
+/** @import { History, TrafficSample } from "../api/types.js" */
 
 /**
  * @typedef {object} Chart
  * @property {string} title
- * @property {{ label: string, field: keyof Sample, color: string }[]} series
+ * @property {{ label: string, field: keyof TrafficSample, color: string }[]} series
  * @property {(value: number) => string} format
  * @property {number} [base] the factor between units: 1024 for bytes
  */
@@ -36,7 +36,7 @@ function roundUp(value, base) {
  * @param {History} history
  */
 function runsOf({ samples, step_s: step }) {
-  /** @type {Sample[][]} */
+  /** @type {TrafficSample[][]} */
   const runs = [];
   samples.forEach((sample, index) => {
     if (index === 0 || sample.time - samples[index - 1].time > 1.5 * step) runs.push([]);
@@ -55,7 +55,7 @@ export function lineChart({ title, series, format, base = 1000 }, history) {
   const minutes = SPANS.find((span) => span * 60 >= newest.time - samples[0].time) ?? 60;
   const peak = Math.max(...series.flatMap(({ field }) => samples.map((sample) => sample[field])));
   const top = roundUp(peak, base);
-  /** @param {Sample} sample */
+  /** @param {TrafficSample} sample */
   const x = (sample) => WIDTH * (1 - (newest.time - sample.time) / (minutes * 60));
 
   // A second line that is always zero would only cover the first one.

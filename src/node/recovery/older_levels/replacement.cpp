@@ -7,6 +7,8 @@
 
 #include "base/search.h"
 #include "raft/quorum.h"
+#include "replica/read_state.h"
+#include "shard/registry/types.h"
 
 namespace drumlin::node {
 namespace {
@@ -39,6 +41,47 @@ OlderReplacement::OlderReplacement(const Parts& parts) : parts_(parts) {
   });
   nodes.serve<GetLostDiskBounds>(
       [this](NodeId from, const GetLostDiskBounds&) { return bounds_of(from); });
+  nodes.serve<FindPendingRegistry>(
+      [this](const FindPendingRegistry&) { return find_pending_registry(); });
+}
+
+// The log is read first, because its entries may be applied meanwhile.
+Result<PendingRegistry> OlderReplacement::find_pending_registry() const {
+  const auto names_disks = [](const shard::StoredRegistry& stored) {
+    const auto registry = placement::Registry::decode(stored.bytes);
+    return registry.ok() && registry->names_disks;
+  };
+  replica::Group& group = *parts_.replicas.groups().at(GroupId(shard::kCatalogueShard));
+  if (group.life().vacant()) return PendingRegistry();
+  for (LogIndex index = std::max(group.applied(), group.core().log().start()) + 1;
+       index <= group.core().durable(); ++index) {
+    DRUMLIN_ASSIGN(const auto entries, group.log().read(index, index, /*max_bytes=*/1));
+    if (entries.empty() || entries[0].kind != raft::EntryKind::kCommand ||
+        !shard::is_kind<shard::PutRegistry>(entries[0].command()))
+      continue;
+    DRUMLIN_ASSIGN(const shard::Command command, shard::decode_command(entries[0].command()));
+    if (names_disks(get<shard::PutRegistry>(command.payload).next)) return PendingRegistry{true};
+  }
+  DRUMLIN_ASSIGN(const auto row,
+                 replica::read_state(parts_.services, group,
+                                     [](const kv::View& view, const shard::Keys& keys) {
+                                       return view.get(keys.registry());
+                                     }));
+  if (!row) return PendingRegistry();
+  DRUMLIN_ASSIGN(const shard::StoredRegistry stored, shard::decode_stored_registry(*row));
+  return PendingRegistry{names_disks(stored)};
+}
+
+Result<bool> OlderReplacement::has_pending_registry(const DiskSurvey& survey) const {
+  for (const auto& [node, view] : survey.views) {
+    const auto pending = parts_.nodes.call(node, FindPendingRegistry{}, deadline());
+    if (pending.is(Code::kUnsupported)) continue;  // an earlier release
+    if (!pending.ok())
+      return Status(Code::kUnavailable, fmt::format("node {} cannot read shard 0: {}", node.value(),
+                                                    pending.status().message()));
+    if (pending->exists) return true;
+  }
+  return false;
 }
 
 Instant OlderReplacement::deadline() const {
@@ -97,7 +140,12 @@ Result<ShardRecovery::Plan> OlderReplacement::weigh(const DiskSurvey& survey, bo
     return parts_.registry.get().shards[restart.shard].moving;
   };
   const bool loses_nothing = in_doubt == 0 && std::ranges::none_of(plan->restarts, moves);
+  // The majority may have been lost just as the registry began to name the disks. Once committed,
+  // that registry would refuse the new ones. A restart of shard 0 supersedes it.
+  DRUMLIN_ASSIGN(const bool names_lost_disks,
+                 plan->restarts_catalogue() ? has_pending_registry(survey) : false);
   const bool waits_for_disks =
+      !names_lost_disks &&
       (parts_.registry.get().version == 0 || (loses_nothing && !accept_loss && disks_can_return)) &&
       std::ranges::none_of(plan->restarts, &placement::ShardRestart::empty);
   if (!plan->restarts.empty() && (in_doubt > 0 || !waits_for_disks)) {

@@ -68,12 +68,24 @@ struct RetireDisks {
   }
 };
 
+// Whether the receiver's shard 0 may have a registry that names disks, in its state or its log.
+struct PendingRegistry {
+  bool exists = false;
+  void fields(auto& a) { a(exists); }
+};
+struct FindPendingRegistry {
+  static constexpr rpc::Kind kKind{
+      .number = 99, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+  using Answer = PendingRegistry;
+};
+
 class OlderReplacement {
  public:
   struct Parts : LocalNode {
     membership::RegistryUpdater& registry;
     membership::PeerDisks& peer_disks;
     membership::DiskExchange& disk_exchange;
+    replica::Services& services;
     const replica::ReplicaSet& replicas;
     const DiskViews& disk_views;
     ShardRecovery& recovery;
@@ -95,6 +107,8 @@ class OlderReplacement {
   Result<ShardRecovery::Plan> weigh(const DiskSurvey& survey, bool accept_loss, Replaced& out);
   Status retire(const std::map<NodeId, std::vector<uint64_t>>& lost);
   Status restart_shards(const std::vector<NodeId>& nodes, bool accept_loss, Replaced& out);
+  Result<PendingRegistry> find_pending_registry() const;
+  Result<bool> has_pending_registry(const DiskSurvey& survey) const;
   KnownBounds bounds_of(NodeId node) const;
 
   const Parts parts_;

@@ -8,7 +8,7 @@ import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { diskShare } from "./health.js";
 
-/** @import { Coding, CodingDetails, Drive, DriveList } from "../../api/types.js" */
+/** @import { Coding, Drive, DriveList } from "../../api/types.js" */
 
 const CAPACITY_POLL_MS = 5000;
 
@@ -22,7 +22,7 @@ const bodies = (number, size) => `${plural(number, "body", "bodies")}, ${bytes(s
 const cost = ({ cost_per_byte: each, object_bytes: objects, stored_bytes: stored }) =>
   (objects === 0 ? "–" : `${each.toFixed(2)}: ${bytes(objects)} take ${bytes(stored)}`);
 
-/** @param {Coding & CodingDetails} coding */
+/** @param {Required<Coding>} coding */
 const codingCard = (coding) => card(
   { title: "Erasure coding", about: "Set it with the command drumlin admin coding." },
   body(stack(
@@ -61,7 +61,7 @@ const drivesCard = ({ node, drives }) => card(
   { title: `Drives of node ${node}`, about: "Those of other nodes are on their pages." },
   drivesTable(drives));
 
-/** @returns {Promise<[Coding & CodingDetails, DriveList | undefined]>} */
+/** @returns {Promise<[Required<Coding>, DriveList | undefined]>} */
 const fetchCapacity = () => Promise.all([get("/v1/coding"), unless(get("/v1/drives"), 409)]);
 
 export const capacityPage = () => page({ title: "Capacity" },

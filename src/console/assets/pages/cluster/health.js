@@ -5,7 +5,7 @@ import { bytes, capitalize, duration, list, plural } from "../../lib/format.js";
 import { badge, row } from "../../ui/elements.js";
 import { icon } from "../../ui/icons.js";
 
-/** @import { Cluster, ClusterNode, Drive, Shard } from "../../api/types.js" */
+/** @import { Cluster, ClusterNode, Drive, ClusterShard } from "../../api/types.js" */
 /** @import { Health, HealthCondition } from "../../api/types.js" */
 /** @import { Tone } from "../../ui/elements.js" */
 
@@ -18,7 +18,7 @@ export const diskShare = ({ free_bytes: free = 0, total_bytes: total }) =>
 
 /**
  * @param {Cluster} cluster
- * @param {Shard} shard
+ * @param {ClusterShard} shard
  */
 export const liveVoters = (cluster, { voters }) =>
   voters.filter((id) => cluster.nodes.some((node) => node.id === id && node.up)).length;
@@ -38,7 +38,7 @@ export const nodeState = (node, stale) => row(
 /** @param {number[]} nodes */
 export const nodeNames = (nodes) => `${nodes.length === 1 ? "Node" : "Nodes"} ${list(nodes)}`;
 
-/** @param {Shard[]} shards only their leaders report their sizes */
+/** @param {ClusterShard[]} shards only their leaders report their sizes */
 export const sizesKnown = (shards) => shards.every(({ leader }) => leader);
 
 /** @param {Cluster} cluster */

@@ -13,7 +13,7 @@ import { recentEventsCard } from "./events.js";
 import { conditionBanner, nodeState, sizesKnown } from "./health.js";
 import { CLUSTER_POLL_MS, fetchCluster } from "./overview.js";
 
-/** @import { Cluster, ClusterNode, Health, NodeDetails } from "../../api/types.js" */
+/** @import { Cluster, ClusterNode, Health, NodeDescription } from "../../api/types.js" */
 
 const SHOWN_EVENTS = 15;
 
@@ -27,8 +27,8 @@ const amount = (used, limit, share, label) =>
   h("div.amount", h("span", used, muted(` of ${limit}`)), meter(share, label));
 
 /**
- * @param {NodeDetails} now
- * @param {NodeDetails | undefined} before the previous answer
+ * @param {NodeDescription} now
+ * @param {NodeDescription | undefined} before the previous answer
  */
 function cpuOf({ cpu_s: cpu, uptime_s: uptime, cores = 1 }, before) {
   if (cpu === undefined) return "–";
@@ -39,7 +39,7 @@ function cpuOf({ cpu_s: cpu, uptime_s: uptime, cores = 1 }, before) {
   return amount(used.toFixed(2), plural(cores, "core"), used / cores, "Used share of the CPU");
 }
 
-/** @param {NodeDetails} details */
+/** @param {NodeDescription} details */
 function memoryOf({ memory_bytes: used, usable_memory_bytes: limit }) {
   if (used === undefined) return "–";
   return limit
@@ -69,10 +69,10 @@ function membershipCard(cluster, node, stale) {
 
 /** @param {string} id */
 export function nodePage(id) {
-  /** @type {NodeDetails | undefined} */
+  /** @type {NodeDescription | undefined} */
   let latest;
   const fetch = async () => {
-    /** @type {[Cluster, Health, NodeDetails | Error]} */
+    /** @type {[Cluster, Health, NodeDescription | Error]} */
     const [cluster, health, details] = await Promise.all([
       fetchCluster(), get("/v1/health"), get(path`/v1/cluster/nodes/${id}`).catch((error) => error),
     ]);

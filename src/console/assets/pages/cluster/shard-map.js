@@ -7,7 +7,7 @@ import { muted } from "../../ui/elements.js";
 import { withState } from "../../ui/state.js";
 import { liveVoters } from "./health.js";
 
-/** @import { Cluster, Shard } from "../../api/types.js" */
+/** @import { Cluster, ClusterShard } from "../../api/types.js" */
 
 const NODE_COLORS = 8;
 const SIZE_STEPS = 4;
@@ -20,7 +20,7 @@ export const nodeLabel = (id) => h("span.legend", { class: nodeColor(id) }, `Nod
 
 /**
  * @typedef {object} Coloring
- * @property {(shard: Shard) => [classes: string, text: string | number]} cell
+ * @property {(shard: ClusterShard) => [classes: string, text: string | number]} cell
  * @property {[classes: string, label: string][]} legend
  */
 
@@ -47,7 +47,7 @@ const COLORINGS = {
   },
 };
 
-/** @param {Shard} shard */
+/** @param {ClusterShard} shard */
 const describe = ({ shard, leader, holders, bytes: size }) =>
   `Shard ${shard}: ${leader ? `led by node ${leader}` : "no leader"}, `
   + `copies on ${list(holders)}, ${bytes(size)}`;

@@ -8,29 +8,7 @@ import { badge, body, button, card, empty, facts, muted, page } from "../../ui/e
 import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 
-/**
- * @typedef {object} RequestStep
- * @property {string} name
- * @property {number} depth
- * @property {number} start_us
- * @property {number} duration_us
- * @property {number} [shard]
- * @property {number} [node]
- * @property {string} [error]
- */
-
-/**
- * @typedef {object} SlowRequest
- * @property {number} node
- * @property {number} time_ms
- * @property {number} duration_us
- * @property {string} name
- * @property {number} status
- * @property {string} trace_id
- * @property {number} dropped_steps
- * @property {Record<string, string | undefined>} attributes
- * @property {RequestStep[]} steps
- */
+/** @import { RequestStep, SlowRequest, SlowRequests } from "../../api/types.js" */
 
 const SLOW_POLL_MS = 5000;
 
@@ -72,7 +50,7 @@ function showSteps(request) {
     dropped > 0 && muted(`${plural(dropped, "later step")} did not fit.`));
 }
 
-/** @param {{ slow_ms: number, nodes: number[], requests: SlowRequest[] }} answer */
+/** @param {SlowRequests} answer */
 const requestList = ({ slow_ms: slow, nodes, requests }) => [
   requests.length === 0
     ? empty("good", "No slow requests", `No recorded request took ${slow} ms or longer.`)

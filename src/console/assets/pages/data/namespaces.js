@@ -17,7 +17,7 @@ import { reachView } from "./reach.js";
 import { namespaceTabs } from "./tabs.js";
 import { createValue, valuesCard } from "./values.js";
 
-/** @import { Namespace } from "../../api/types.js" */
+/** @import { NamespaceUsage } from "../../api/types.js" */
 
 /** @param {(name: string) => void} [afterwards] */
 function createNamespace(afterwards) {
@@ -48,7 +48,7 @@ export const createNamespaceButton = (afterwards) => load(getGeneralRights, ({ a
 
 /** @param {string | undefined} after */
 async function fetchNamespaces(after) {
-  /** @type {{ namespaces: Namespace[], truncated: boolean }} */
+  /** @type {{ namespaces: NamespaceUsage[], truncated: boolean }} */
   const { namespaces, truncated } = await get("/v1/kv", { after, limit: PAGE_SIZE });
   return { namespaces, next: truncated ? namespaces.at(-1)?.name : undefined };
 }
@@ -76,7 +76,7 @@ function settings(name) {
     run: () => request("DELETE", path`/v1/kv/${name}`)
       .then(() => () => navigate(href(["namespaces"]))),
   });
-  /** @type {() => Promise<[Namespace, import("../../api/rights.js").Rights]>} */
+  /** @type {() => Promise<[NamespaceUsage, import("../../api/rights.js").Rights]>} */
   const fetch = () => Promise.all([get(path`/v1/kv/${name}`), getRights({ namespace: name })]);
   return load(fetch, ([namespace, { may }]) => stack(
     columns(

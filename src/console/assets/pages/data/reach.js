@@ -9,7 +9,9 @@ import { load } from "../../ui/load.js";
 import { PAGE_SIZE, paged } from "../../ui/table.js";
 import { warningNotice } from "../people/policy-text.js";
 
-/** @import { Reach, ReachPrincipal, ReachRule, ReachScope } from "../../api/types.js" */
+/** @import { AccessOfKey, AccessPage, AccessPrincipal } from "../../api/types.js" */
+/** @import { AccessRule, AccessScope } from "../../api/types.js" */
+/** @typedef {AccessPrincipal & Partial<AccessOfKey>} PrincipalOrKey */
 /** @import { Child } from "../../lib/dom.js" */
 
 /** @typedef {{ bucket: string } | { namespace: string }} Subject */
@@ -55,7 +57,7 @@ const statementOf = ({ statement, sid }) =>
 const conditionOf = ({ condition }) =>
   condition && h("li", "Condition: ", h("span.mono.name", condition));
 
-/** @param {ReachScope} scope */
+/** @param {AccessScope} scope */
 function scopeLine({ actions, can, keys, except = [], conditional }) {
   const patterns = (/** @type {string[]} */ texts) =>
     texts.map((text, index) => [index > 0 && ", ", h("span.mono.name", text)]);
@@ -75,7 +77,7 @@ function scopeLine({ actions, can, keys, except = [], conditional }) {
 
 /**
  * @param {string} verb
- * @param {ReachRule} rule
+ * @param {AccessRule} rule
  */
 function ruleItem(verb, rule) {
   const { source, policy, groups = [] } = rule;
@@ -88,7 +90,7 @@ function ruleItem(verb, rule) {
     h("ul", rule.scopes.map(scopeLine), conditionOf(rule)));
 }
 
-/** @param {ReachPrincipal} principal */
+/** @param {PrincipalOrKey} principal */
 function principalName({ kind, name, key_name: label }) {
   if (kind === "anonymous") return "Everybody, without credentials";
   if (kind === "authenticated") return "Every user of every tenant";
@@ -99,7 +101,7 @@ function principalName({ kind, name, key_name: label }) {
 }
 
 /**
- * @param {ReachPrincipal} principal
+ * @param {PrincipalOrKey} principal
  * @param {string} owner
  * @returns {Child}
  */
@@ -133,11 +135,11 @@ function principalItem(principal, owner) {
  * @param {string | undefined} after
  */
 async function fetchReach(subject, after) {
-  /** @type {ReachPrincipal[]} */
+  /** @type {AccessPrincipal[]} */
   const principals = [];
   for (;;) {
     const limit = PAGE_SIZE - principals.length;
-    /** @type {Reach} */
+    /** @type {AccessPage} */
     const reach = await get("/v1/access", { ...subject, after, limit });
     principals.push(...reach.principals);
     after = reach.next ?? undefined;

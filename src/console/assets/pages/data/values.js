@@ -13,7 +13,7 @@ import { PAGE_SIZE, paged, table } from "../../ui/table.js";
 import { toast } from "../../ui/toast.js";
 import { decodeText } from "./preview.js";
 
-/** @import { ListedValue } from "../../api/types.js" */
+/** @import { KeyEntry } from "../../api/types.js" */
 /** @import { Values } from "../../ui/form.js" */
 
 const DUMPED_BYTES = 1024;
@@ -112,7 +112,7 @@ async function openValue(namespace, key) {
 
 /**
  * @param {string} namespace
- * @param {ListedValue[]} keys
+ * @param {KeyEntry[]} keys
  * @param {boolean} deletable
  */
 function valueTable(namespace, keys, deletable) {
@@ -143,7 +143,7 @@ export function valuesCard(namespace) {
   return withState({ prefix: "" }, ({ prefix }, update) => {
     /** @param {string | undefined} after */
     const fetch = async (after) => {
-      /** @type {{ keys: ListedValue[], truncated: boolean, next?: string }} */
+      /** @type {{ keys: KeyEntry[], truncated: boolean, next?: string }} */
       const { keys, truncated, next } = await get(path`/v1/kv/${namespace}`, {
         prefix: prefix || undefined, after, limit: PAGE_SIZE, values: true,
       });

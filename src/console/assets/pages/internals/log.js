@@ -10,7 +10,7 @@ import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { nodeLabel } from "../cluster/shard-map.js";
 
-/** @import { Entry, Replica, ShardLog } from "../../api/types.js" */
+/** @import { LogEntry, Replica, ShardLog } from "../../api/types.js" */
 /** @import { Tone } from "../../ui/elements.js" */
 
 const SHOWN_ENTRIES = 16;
@@ -36,7 +36,7 @@ const roleBadge = ({ role }) => badge(capitalize(role), ROLES[role]);
 
 /**
  * @param {Replica} replica
- * @param {Entry} entry
+ * @param {LogEntry} entry
  */
 function cell({ last, commit = 0, term: seen = 0 }, { index, term }) {
   if (last !== undefined && index > last) return h("span.entry.missing");

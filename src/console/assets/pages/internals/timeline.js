@@ -7,7 +7,8 @@ import { href } from "../../lib/router.js";
 import { body, link, muted, notice } from "../../ui/elements.js";
 import { table } from "../../ui/table.js";
 
-/** @import { Outcome, Step } from "../../api/types.js" */
+/** @import { TransactionStep } from "../../api/types.js" */
+/** @typedef {{ committed: boolean, message?: string, steps: TransactionStep[] }} Outcome */
 
 /** @type {Record<string, string | undefined>} */
 const COLORS = {
@@ -32,7 +33,7 @@ const MEANINGS = {
   "none": "Has not answered in time.",
 };
 
-/** @param {Step} step */
+/** @param {TransactionStep} step */
 function meaning({ step, answer, commit, staged }) {
   if (answer === "yes" && staged) {
     return "Locks its keys and votes. With the last vote, the transaction is committed.";
@@ -43,16 +44,16 @@ function meaning({ step, answer, commit, staged }) {
   return MEANINGS[`${step} ${answer}`] ?? MEANINGS[answer] ?? answer;
 }
 
-/** @param {Step} step */
+/** @param {TransactionStep} step */
 const colorOf = ({ step, answer }) => (answer === "yes" ? COLORS[step] : "bad");
 
-/** @param {Step[]} steps */
+/** @param {TransactionStep[]} steps */
 function lanes(steps) {
   const end = Math.max(0.001, ...steps.map((step) => step.answered_ms));
   const shards = [...new Set(steps.map(({ shard }) => shard))].sort((a, b) => a - b);
   /** @param {number} time */
   const percent = (time) => `${100 * time / end}%`;
-  /** @param {Step} step */
+  /** @param {TransactionStep} step */
   const bar = (step) => h("span.bar", {
     class: colorOf(step),
     title: `${capitalize(step.step)}: ${meaning(step)}`,

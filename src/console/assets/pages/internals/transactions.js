@@ -12,7 +12,8 @@ import { PAGE_SIZE, table } from "../../ui/table.js";
 import { createNamespaceButton } from "../data/namespaces.js";
 import { timeline } from "./timeline.js";
 
-/** @import { Namespace, OpenTransaction, Outcome, Wait } from "../../api/types.js" */
+/** @import { LockWait, NamespaceUsage, OpenTransaction } from "../../api/types.js" */
+/** @import { Outcome } from "./timeline.js" */
 
 /**
  * @param {import("../../ui/form.js").Values} values
@@ -25,7 +26,7 @@ async function runTransaction({ namespace, keys, value, absent }) {
   return { steps: [], ...await post("/v1/transactions", { json, accept: [412] }) };
 }
 
-/** @param {Namespace[]} namespaces */
+/** @param {NamespaceUsage[]} namespaces */
 function experiment(namespaces) {
   /** @type {{ outcome?: Outcome }} */
   const initial = {};
@@ -50,14 +51,14 @@ function experiment(namespaces) {
 /** @param {number} value */
 const seconds = (value) => `${value.toFixed(2)} s`;
 
-/** @param {Wait} wait */
+/** @param {LockWait} wait */
 const lockedBy = ({ namespace, bucket, key, prefix }) =>
   [namespace ?? bucket, key ?? prefix].filter(Boolean).join("/") || "A transaction's name";
 
 /**
  * @param {object} answer
  * @param {OpenTransaction[]} answer.transactions
- * @param {Wait[]} answer.waits
+ * @param {LockWait[]} answer.waits
  * @param {{ node: number }[]} answer.silent_nodes
  */
 const openTransactions = ({ transactions, waits, silent_nodes: silent }) => [

@@ -9,15 +9,17 @@ import { body, button, card, facts, meter, muted } from "../../ui/elements.js";
 import { numberField, select } from "../../ui/form.js";
 import { load } from "../../ui/load.js";
 
-/** @import { Limit, Quota, Scope, Usage, Use } from "../../api/types.js" */
+/** @import { Quota, Usage, UsageReport } from "../../api/types.js" */
+/** @typedef {keyof Quota} Limit */
+/** @typedef {"tenant" | "user" | "bucket" | "namespace"} Scope */
 /** @import { Values } from "../../ui/form.js" */
 
-/** @returns {Promise<Usage>} */
+/** @returns {Promise<UsageReport>} */
 export const fetchUsage = () => get("/v1/usage");
 
 /**
  * Without the users who store nothing and have no quota, of which there may be very many.
- * @returns {Promise<Usage>}
+ * @returns {Promise<UsageReport>}
  */
 const fetchShortUsage = () => get("/v1/usage", { "skip-empty-users": true });
 
@@ -25,7 +27,7 @@ const fetchShortUsage = () => get("/v1/usage", { "skip-empty-users": true });
  * What fetchShortUsage() has left out.
  * @param {Scope} scope
  * @param {string} name
- * @returns {Use | undefined}
+ * @returns {Usage | undefined}
  */
 const emptyUse = (scope, name) => (scope === "user" && (may("ViewUsage") || name === session?.user)
   ? { name, bytes: 0, objects: 0, quota: {} }
@@ -34,7 +36,7 @@ const emptyUse = (scope, name) => (scope === "user" && (may("ViewUsage") || name
 /**
  * For lists that are useful without it: if the usage cannot be had, nothing is found.
  * @param {Scope} scope
- * @returns {Promise<{ get: (name: string) => Use | undefined }>}
+ * @returns {Promise<{ get: (name: string) => Usage | undefined }>}
  */
 export async function usageByName(scope) {
   const usage = await fetchShortUsage().catch(() => undefined);
@@ -53,10 +55,10 @@ function amount(used, limit, format) {
     meter(limit === 0 ? 1 : used / limit, "Share of the quota"));
 }
 
-/** @param {Use | undefined} use */
+/** @param {Usage | undefined} use */
 export const usedBytes = (use) => (use ? amount(use.bytes, use.quota.bytes, bytes) : "–");
 
-/** @param {Use | undefined} use */
+/** @param {Usage | undefined} use */
 export const usedObjects = (use) => (use ? amount(use.objects, use.quota.objects, count) : "–");
 
 /** @param {Quota} quota */
@@ -124,7 +126,7 @@ export async function saveQuota(scope, name, values, before) {
 
 /**
  * @param {Scope} scope
- * @param {Use} use
+ * @param {Usage} use
  */
 export function quotaButton(scope, { name, quota }) {
   // Root and the default tenant have no quota, and a tenant cannot change its own.

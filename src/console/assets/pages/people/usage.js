@@ -10,7 +10,8 @@ import { namedTable } from "../../ui/table.js";
 import { publicBadge } from "../data/reach.js";
 import { fetchUsage, hasRates, quotaButton, rates, usedBytes, usedObjects } from "./quota.js";
 
-/** @import { Scope, Use } from "../../api/types.js" */
+/** @import { Usage } from "../../api/types.js" */
+/** @import { Scope } from "./quota.js" */
 
 /** @type {Scope[]} */
 const SCOPES = ["tenant", "user", "bucket", "namespace"];
@@ -25,7 +26,7 @@ const accessLink = (scope, name) => !hasRates(scope) && may("ViewUsers") && h("a
 
 /**
  * @param {Scope} scope
- * @param {Use[]} uses
+ * @param {Usage[]} uses
  */
 function scopeCard(scope, uses) {
   const title = `${capitalize(scope)}s`;

@@ -1,16 +1,19 @@
-#include "replica/chunks/gate.h"
+#include "replica/chunks/older_levels/gate.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/concurrency/no_yield.h"
+#include "replica/snapshots/snapshots.h"
 #include "shard/command.h"
+#include "shard/large/rows.h"
 
 namespace drumlin::replica {
 namespace {
 
-// Time for replicas with the chunks to commit an entry. If they cannot, one of them is down, and the
-// shard needs this replica. The router has made the body durable on a majority before its entry.
+// Time for replicas with the chunks to commit an entry. If they cannot, one of them is down, and
+// the shard needs this replica. The router has made the body durable on a majority before its
+// entry.
 constexpr Duration kOthersFirst = 2s;
 
 // The rest of an append, from entry `n` on.
@@ -68,9 +71,12 @@ bool Gate::fetch(const Group& group, const raft::Entry& entry, LogIndex commit, 
   return true;
 }
 
+bool Gate::applies_to(const Group& group) const {
+  return !chunks_.has_level(static_cast<uint32_t>(group.id().value()), shard::kReceipts);
+}
+
 void Gate::step(Group& group, raft::Message message) {
   const NoYield no_yield;
-  if (!group.life().occupy()) return;
   const size_t n = first_lacking(group, message);
   if (n < message.entries.size()) {
     hold(group, rest_of(message, n));
@@ -78,6 +84,36 @@ void Gate::step(Group& group, raft::Message message) {
     cut(message, n);
   }
   group.step(std::move(message));
+}
+
+Status Gate::await_bodies_of(const Group& group, const SnapshotPart& part) {
+  const Duration timeout =
+      services_.runtime.buggify("replica.hasty_snapshot") ? 10ms : Snapshots::kPartTimeout * 8 / 10;
+  const Instant deadline = after(services_.runtime.clock(), timeout);
+  std::vector<shard::LargeBody> named;
+  for (const SnapshotPart::Row& row : part.rows) {
+    auto body = shard::large_body_in_row(row.key, row.value);
+    if (!body.ok()) return {Code::kAborted, body.status().message()};
+    if (*body && !(*body)->coded()) named.push_back(std::move(**body));
+  }
+  if (named.empty()) return {};
+  for (const auto& body : chunks_.incomplete(part.shard, std::move(named))) {
+    const Status here =
+        repair_.complete_or_defer(part.shard, body, deadline, Repair::Rate::kLimited);
+    // A voter fetches what it has no room for later.
+    if (here.is(Code::kNoSpace) && group.core().is_voter()) continue;
+    if (here.is(Code::kUnavailable) || here.is(Code::kNoSpace)) {
+      services_.runtime.probe("replica.snapshot_awaits_chunks");
+      return {Code::kExhausted, "fetching the chunks of large bodies"};
+    }
+    // The shard's other objects need this replica, so it does not wait for chunks that are lost or
+    // on a drive that is away. Repair keeps looking for them, and holds back the end of a move.
+    if (!here.ok() && !here.is(Reason::kDriveAway)) {
+      services_.observer.log.error("raft", "a snapshot refers to chunks that no replica has sent",
+                                   {{"shard", group.id()}, {"why", here.message()}});
+    }
+  }
+  return {};
 }
 
 void Gate::hold(Group& group, raft::Message message) {

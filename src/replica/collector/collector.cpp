@@ -1,4 +1,4 @@
-#include "replica/coding/fragment_collector.h"
+#include "replica/collector/collector.h"
 
 #include <algorithm>
 #include <set>
@@ -10,16 +10,18 @@
 namespace drumlin::replica {
 namespace {
 
+using drives::Testimony;
 using shard::Verdict;
 
-constexpr Duration kCollectorTick = 500ms;
+constexpr Duration kCollectorTick = 250ms;
 constexpr Duration kJudgeTimeout = 5s;
 constexpr Duration kAskAgainAfter = 2s;
 // Each question about strays makes all holders list their files, so the pauses between the
 // questions grow up to this, and further with the files of the shard.
 constexpr Duration kMaxReleasePause = 16s;
 constexpr Duration kReleasePausePerFile = 100ms;
-constexpr Duration kAbandonedAfter = 60s;  // a partial fragment without new cells
+constexpr Duration kIdleAfter = 60s;  // a partial file without new chunks
+constexpr Duration kIdleFilesPause = 20s;
 constexpr size_t kJudgedAtOnce = 1024;
 constexpr size_t kMaxStraysInMessage = 64 << 10;
 
@@ -51,13 +53,17 @@ std::vector<NodeId> possible_leaders(const Services& services, uint32_t shard) {
   return {all.begin(), all.end()};
 }
 
-FragmentCollector::FragmentCollector(Services& services)
+Collector::Collector(Services& services, const Groups& groups, ChunkUpkeep& upkeep, Chunks& chunks,
+                     CopyProof& proof)
     : services_(services),
+      groups_(groups),
+      upkeep_(upkeep),
+      strays_(services, groups, chunks, proof),
       listing_(services.runtime.scheduler(), services.runtime.clock()),
       removed_(services.observer.metrics.counter("drumlin_fragments_removed_total",
                                                  "Fragments that were deleted as garbage")) {}
 
-void FragmentCollector::check(const CheckFragments& hint) {
+void Collector::check(const CheckFragments& hint) {
   Work& work = work_[hint.shard];
   for (const shard::FragmentName& name : hint.fragments) {
     if (name.attempt != 0) work.files[file_of(hint.shard, name)] = {++doubts_};
@@ -67,71 +73,119 @@ void FragmentCollector::check(const CheckFragments& hint) {
   work.due = {};
 }
 
-void FragmentCollector::check_later(uint32_t shard, const shard::FragmentName& fragment) {
+void Collector::check_later(uint32_t shard, const shard::FragmentName& fragment) {
   Work& work = work_[shard];
   work.files[file_of(shard, fragment)] = {++doubts_};
   work.due = std::min(work.due, after(services_.runtime.clock(), services_.options.leftovers));
 }
 
-void FragmentCollector::check_all() {
+void Collector::check_all() {
   for (auto& [shard, work] : work_)
     check({shard, 0, {}});
 }
 
-void FragmentCollector::drives_changed() {
+void Collector::drives_changed() {
   for (auto& [shard, work] : work_)
     work.judged = false;
   check_all();
+  strays_.forget_damage();
+  for (const auto& [id, group] : groups_) {
+    if (group->life().vacant()) replica_dropped(static_cast<uint32_t>(id.value()));
+  }
 }
 
-size_t FragmentCollector::unjudged_shards() const {
-  if (services_.cluster.coding().changes == 0) return 0;
+void Collector::replica_dropped(uint32_t shard) {
+  work_[shard].copies_in_doubt = ++doubts_;
+  work_[shard].copies_due = {};
+}
+
+size_t Collector::shards_with_stray_copies() const {
+  return static_cast<size_t>(std::ranges::count_if(
+      work_, [](const auto& each) { return each.second.copies_in_doubt != 0; }));
+}
+
+size_t Collector::unjudged_shards() const {
+  if (services_.files == nullptr || services_.cluster.coding().changes == 0) return 0;
   const auto judged =
       std::ranges::count_if(work_, [](const auto& each) { return each.second.judged; });
   return services_.cluster.shards() - static_cast<size_t>(judged);
 }
 
-size_t FragmentCollector::stray_slots() const {
+size_t Collector::stray_slots() const {
   size_t out = 0;
   for (const auto& [shard, work] : work_)
     out += work.stray_slots;
   return out;
 }
 
-void FragmentCollector::run(Cancellation& stop) {
+void Collector::run(Cancellation& stop) {
   Runtime& runtime = services_.runtime;
-  while (runtime.sleep_for(kCollectorTick, &stop).ok()) {
-    if (services_.cluster.coding().changes == 0) continue;
-    for (const drives::FileId& id :
-         services_.files->idle_since(runtime.clock().now() - kAbandonedAfter)) {
-      if (!id.is_copy()) services_.files->abandon(id);
+  for (Instant idle_due{}; runtime.sleep_for(kCollectorTick, &stop).ok();) {
+    if (services_.files != nullptr && runtime.clock().now() >= idle_due) {
+      close_idle_files();
+      idle_due = after(runtime.clock(), kIdleFilesPause);
     }
-    for (uint32_t shard = 0; shard < services_.cluster.shards() && !stop.cancelled(); ++shard) {
-      Work& work = work_[shard];
-      const Instant began = runtime.clock().now();
-      if (began >= work.all_due) check({shard, 0, {}});
-      if (began < work.due || is_set_aside(services_, shard)) continue;
-      const bool all = work.unlisted;
-      work.due = kNever;
-      collect(shard, stop);
-      std::set<uint32_t> slots;
-      for (const auto& [id, doubt] : work.files) {
-        if (doubt.stray && !doubt.duplicate) slots.insert(id.slot);
-      }
-      work.stray_slots = slots.size();
-      const auto is_stray = [](const auto& each) { return each.second.stray; };
-      if (!work.unlisted && std::ranges::all_of(work.files, is_stray)) work.judged = true;
-      const Instant now = runtime.clock().now();
-      if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
-      if (!all) continue;
-      work.all_due = now + check_interval(services_.options.fragment_check, now - began,
-                                          services_.cluster.shards());
+    for (auto each = work_.begin(); each != work_.end() && !stop.cancelled(); ++each) {
+      if (each->second.copies_in_doubt != 0) collect_copies(each->first, stop);
+    }
+    if (services_.files == nullptr || services_.cluster.coding().changes == 0) continue;
+    for (uint32_t shard = 0; shard < services_.cluster.shards() && !stop.cancelled(); ++shard)
+      collect_fragments(shard, stop);
+  }
+}
+
+// The partial file of a needed body may have chunks that no other node has any more.
+void Collector::close_idle_files() {
+  for (const drives::FileId& id :
+       services_.files->idle_since(services_.runtime.clock().now() - kIdleAfter)) {
+    services_.files->close_partial(id);
+    if (!id.is_copy()) {
+      work_[id.shard].files.try_emplace(id, Doubt{.number = ++doubts_, .partial = true});
+      work_[id.shard].due = {};
+    } else if (groups_.at(GroupId(id.shard))->life().vacant()) {
+      replica_dropped(id.shard);
+    } else {
+      upkeep_.remove_if_gone(id.shard, id.body);
     }
   }
 }
 
+void Collector::collect_copies(uint32_t shard, Cancellation& stop) {
+  const Clock& clock = services_.runtime.clock();
+  Work& work = work_[shard];
+  const Instant began = clock.now();
+  if (began < work.copies_due) return;
+  const uint64_t doubt = work.copies_in_doubt;
+  const bool cleared = strays_.clear(shard, stop);
+  if (work.copies_in_doubt != doubt) return;  // files may have appeared meanwhile
+  work.copies_due = after(clock, std::max(kAskAgainAfter / 2, clock.now() - began));
+  if (cleared) work.copies_in_doubt = 0;
+}
+
+void Collector::collect_fragments(uint32_t shard, const Cancellation& stop) {
+  Work& work = work_[shard];
+  const Instant began = services_.runtime.clock().now();
+  if (began >= work.all_due) check({shard, 0, {}});
+  if (began < work.due || is_set_aside(services_, shard)) return;
+  const bool all = work.unlisted;
+  work.due = kNever;
+  judge_doubts(shard, stop);
+  std::set<uint32_t> slots;
+  for (const auto& [id, doubt] : work.files) {
+    if (doubt.stray && !doubt.duplicate && !doubt.partial) slots.insert(id.slot);
+  }
+  work.stray_slots = slots.size();
+  const auto is_judged = [](const auto& each) { return each.second.stray || each.second.partial; };
+  if (!work.unlisted && std::ranges::all_of(work.files, is_judged)) work.judged = true;
+  const Instant now = services_.runtime.clock().now();
+  if (work.unlisted || !work.files.empty()) work.due = std::min(work.due, now + kAskAgainAfter);
+  if (!all) return;
+  work.all_due = now + check_interval(services_.options.fragment_check, now - began,
+                                      services_.cluster.shards());
+}
+
 // Puts all fragments of the shard in doubt, if that was asked for.
-Status FragmentCollector::list(uint32_t shard) {
+Status Collector::list(uint32_t shard) {
   const Mutex::Guard guard(listing_);
   Work& work = work_[shard];
   if (!std::exchange(work.unlisted, false)) return {};
@@ -141,13 +195,15 @@ Status FragmentCollector::list(uint32_t shard) {
     return listed.status();
   }
   for (const drives::BodyFiles::Listed& file : *listed) {
-    if (!file.id.is_copy()) work.files[file.id].number = ++doubts_;
+    if (file.id.is_copy()) continue;
+    work.files[file.id].number = ++doubts_;
+    work.files[file.id].partial = false;
   }
   work.listed = listed->size();
   return {};
 }
 
-Result<FoundStrays> FragmentCollector::find(const FindStrays& request) {
+Result<FoundStrays> Collector::find(const FindStrays& request) {
   DRUMLIN_TRY(list(request.shard));
   const std::map<drives::FileId, Doubt>& files = work_[request.shard].files;
   FoundStrays out;
@@ -156,8 +212,9 @@ Result<FoundStrays> FragmentCollector::find(const FindStrays& request) {
   };
   if (request.body != 0) {
     for (auto file = files.lower_bound({request.shard, request.body});
-         file != files.end() && file->first.body == request.body; ++file)
-      add(file->first);
+         file != files.end() && file->first.body == request.body; ++file) {
+      if (!file->second.partial) add(file->first);
+    }
     if (out.fragments.empty() && services_.files->drives().away())
       return Status(Code::kUnavailable, Reason::kDriveAway, "a drive is away");
   } else if (!files.empty()) {
@@ -176,7 +233,7 @@ Result<FoundStrays> FragmentCollector::find(const FindStrays& request) {
   return out;
 }
 
-void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
+void Collector::judge_doubts(uint32_t shard, const Cancellation& stop) {
   if (!list(shard).ok()) return;
   Work& work = work_[shard];
   const bool with_strays = services_.runtime.clock().now() >= work.strays_due;
@@ -201,8 +258,7 @@ void FragmentCollector::collect(uint32_t shard, const Cancellation& stop) {
   work.strays_due = after(services_.runtime.clock(), work.strays_pause);
 }
 
-CheckFragments FragmentCollector::question(uint32_t shard,
-                                           const std::vector<drives::FileId>& files) {
+CheckFragments Collector::question(uint32_t shard, const std::vector<drives::FileId>& files) {
   CheckFragments out{shard, work_[shard].applied, {}, services_.nodes.self().value()};
   for (const drives::FileId& id : files)
     out.fragments.push_back(fragment_name_of(id));
@@ -210,35 +266,38 @@ CheckFragments FragmentCollector::question(uint32_t shard,
 }
 
 // Acts on the voters' verdicts, and adds to `strays`. False: no majority has answered.
-bool FragmentCollector::judge(uint32_t shard, const std::vector<drives::FileId>& files,
-                              std::vector<drives::FileId>& strays) {
+bool Collector::judge(uint32_t shard, const std::vector<drives::FileId>& files,
+                      std::vector<drives::FileId>& strays) {
   Work& work = work_[shard];
   const uint64_t asked = doubts_;
-  const std::vector<Verdict> verdicts = ask_voters(question(shard, files));
-  for (size_t i = 0; i < verdicts.size(); ++i) {
+  const std::vector<std::vector<Verdict>> votes = ask_voters(question(shard, files));
+  for (size_t i = 0; i < votes.size(); ++i) {
     const drives::FileId& id = files[i];
     Doubt& doubt = work.files.at(id);
-    if (verdicts[i] == Verdict::kGarbage) {
-      remove(id);
-    } else if (verdicts[i] == Verdict::kStray) {
+    const Verdict verdict = verdict_of_majority(votes[i]);
+    if (const auto proof = decide(id, testimonies_of(votes[i]), drives::Quorum::kMajority).proof) {
+      remove(*proof);
+    } else if (verdict == Verdict::kStray) {
       doubt.stray = true;
       strays.push_back(id);
-    } else if (verdicts[i] == Verdict::kNeeded && doubt.number <= asked) {
+    } else if (verdict == Verdict::kNeeded && doubt.number <= asked) {
       work.files.erase(id);
     }
   }
-  return !verdicts.empty();
+  return !votes.empty();
 }
 
 // False: no leader has answered.
-bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
+bool Collector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
   const auto verdicts =
       ask_leader(services_.runtime, services_.nodes, possible_leaders(services_, shard),
                  ReleaseStrays{question(shard, strays)});
   if (!verdicts.ok() || verdicts->each.size() != strays.size()) return false;
   for (size_t i = 0; i < strays.size(); ++i) {
-    if (verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage)) {
-      remove(strays[i]);
+    const bool is_complete = verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage);
+    if (const auto proof =
+            decide(strays[i], is_complete ? Testimony::kStored : Testimony::kUnknown).proof) {
+      remove(*proof);
     } else {
       services_.runtime.probe("coding.stray_kept");
       work_[shard].files.at(strays[i]).duplicate =
@@ -249,19 +308,20 @@ bool FragmentCollector::release(uint32_t shard, const std::vector<drives::FileId
 }
 
 // The file may be written again meanwhile, and then stays in doubt.
-void FragmentCollector::remove(const drives::FileId& id) {
+void Collector::remove(const drives::DeletionProof& proof) {
+  const drives::FileId& id = proof.file();
   DRUMLIN_CHECK(!id.is_copy());  // no verdict is about a whole copy
   const uint64_t began = doubts_;
-  if (!services_.files->remove(id).ok()) return;
+  if (!services_.files->remove(proof).ok()) return;
   services_.runtime.probe("coding.fragment_removed");
   removed_.Increment();
   std::map<drives::FileId, Doubt>& files = work_[id.shard].files;
   if (files.at(id).number <= began) files.erase(id);
 }
 
-// The verdicts of the majority; empty if no majority has answered. The registry's voters may be
-// outdated, but what any replica has applied is committed.
-std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request) {
+// For each fragment, the verdicts of the voters; empty if no majority has answered. The registry's
+// voters may be outdated, but what any replica has applied is committed.
+std::vector<std::vector<Verdict>> Collector::ask_voters(const CheckFragments& request) {
   const raft::Nodes& set = services_.cluster.placement_of(GroupId(request.shard)).voters;
   const std::vector<NodeId> voters(set.begin(), set.end());
   std::vector<Verdicts> answers;
@@ -273,12 +333,12 @@ std::vector<Verdict> FragmentCollector::ask_voters(const CheckFragments& request
   // As a voter whose state is wrong, which the others must outvote.
   if (voters.size() >= 3 && !answers.empty() && services_.runtime.buggify("coding.wrong_voter"))
     std::ranges::fill(answers.front().each, static_cast<uint8_t>(Verdict::kGarbage));
-  std::vector<Verdict> out;
-  std::vector<Verdict> votes(answers.size());
+  std::vector<std::vector<Verdict>> out;
+  std::vector<Verdict> votes(voters.size(), Verdict::kUndecided);
   for (size_t i = 0; answers.size() > voters.size() / 2 && i < request.fragments.size(); ++i) {
     for (size_t voter = 0; voter < answers.size(); ++voter)
       votes[voter] = static_cast<Verdict>(answers[voter].each[i]);
-    out.push_back(verdict_of_majority(votes, voters.size()));
+    out.push_back(votes);
   }
   return out;
 }

@@ -1,0 +1,1 @@
+drumlin_room(NAME schema COLD DEPS base observe LIBS Boost::json)

@@ -1,0 +1,1 @@
+drumlin_test(NAME schema_test DEPS base observe schema LIBS Boost::json)
