@@ -12,7 +12,7 @@
 #include "shard/large/codec.h"
 #include "shard/remotes/remote.h"
 #include "site/figures.h"
-#include "site/roles.h"
+#include "site/publication.h"
 #include "site/shard_copier.h"
 
 namespace drumlin::site {
@@ -63,18 +63,12 @@ class Standby {
     }));
     for (uint32_t number = 0; number < states.size(); ++number)
       shards_.push_back(std::make_unique<ShardCopier>(s_, bodies_, number, states[number]));
-    const shard::SiteMoment& moment = s_.site.moment;
-    const auto has_cut = [&](const shard::CopyState& state, const shard::Cut::Shard& cut) {
-      const bool is_staged = moment.publishing && state.progress.cursor.index >= cut.newest;
-      return is_staged || state.shown >= cut.newest;
-    };
-    if ((moment.exists() || moment.publishing) &&
-        !std::ranges::equal(states, s_.site.cut.shards, has_cut)) {
+    if (has_lost_cut(s_.site, states)) {
       c_.runtime.probe("site.lost_data");
       c_.observer.log.warn("site",
                            "a shard has lost data: the standby has no complete copy any more");
       DRUMLIN_TRY(s_.change(
-          {.moment = shard::SiteMoment{.serial = moment.serial + 1}, .cut = shard::Cut()}));
+          {.moment = shard::SiteMoment{.serial = s_.site.moment.serial + 1}, .cut = shard::Cut()}));
     }
     const uint64_t asked = s_.site.record.verify;
     shard::Verification& last = report_.verification;
@@ -188,14 +182,16 @@ class Standby {
                    freezes ? s_.link.ask(Freeze{record.epoch, record.attempt, record.pairings})
                            : ask_for_cut());
     shard::Cut& cut = offer.cut;
+    std::vector<Staging> stagings;
     if (!cut.shards.empty()) {
       if (cut.shards.size() != shards_.size())
         return Status(Code::kFailedPrecondition, "the primary has another number of shards");
-      DRUMLIN_ASSIGN(const bool exact, stage_up_to(cut, /*hurries=*/offer.age != Duration(0) ||
-                                                            record.step != SiteStep::kNone));
-      if (!exact) return Progress::kNone;
+      DRUMLIN_ASSIGN(stagings, stage_up_to(cut, /*hurries=*/offer.age != Duration(0) ||
+                                                    record.step != SiteStep::kNone));
     }
-    DRUMLIN_TRY(publish(std::move(cut), asked - offer.age));
+    std::optional<StagedCut> staged = StagedCut::of(std::move(cut), stagings);
+    if (!staged) return Progress::kNone;
+    DRUMLIN_TRY(publish(std::move(*staged), asked - offer.age));
     if (verified) {
       report_.verification.unreadable = c_.settings.find_unreadable();
       report_.verification.ended = c_.now();
@@ -205,7 +201,7 @@ class Standby {
   }
 
   // The shards begin one after another, because serving all at once delays the primary's clients.
-  Result<bool> stage_up_to(const shard::Cut& cut, bool hurries) {
+  Result<std::vector<Staging>> stage_up_to(const shard::Cut& cut, bool hurries) {
     std::vector<int64_t> turns;
     int64_t changed = 0;
     for (uint32_t number = 0; number < shards_.size(); ++number)
@@ -218,16 +214,16 @@ class Standby {
                            kSpreadPerMebibyte *
                                static_cast<int64_t>(std::min<uint64_t>(mebibytes, UINT16_MAX)));
     const Instant began = c_.runtime.clock().now();
-    bool exact = true;
+    std::vector<Staging> out(shards_.size());
     const auto stage = [&](uint32_t number) -> Status {
       if (spread != Duration(0) && turns[number] > 0)
         DRUMLIN_TRY(c_.runtime.sleep_until(began + (spread * turns[number] / changed), &s_.ended));
-      DRUMLIN_ASSIGN(const bool staged, shards_[number]->stage_up_to(cut));
-      exact = exact && staged;
+      DRUMLIN_ASSIGN(const bool exact, shards_[number]->stage_up_to(cut));
+      out[number] = {exact, shards_[number]->progress()};
       return {};
     };
     DRUMLIN_TRY(c_.each_shard(stage));
-    return exact;
+    return out;
   }
 
   Result<OfferedCut> ask_for_cut() {
@@ -268,21 +264,9 @@ class Standby {
     return std::ranges::none_of(verified_to_, [](const auto& name) { return name.has_value(); });
   }
 
-  // `local`: as SiteMoment::local. A cut without shards only makes the moment later.
-  Status publish(shard::Cut cut, WallTime local) {
-    shard::SiteMoment moment = s_.site.moment;
-    moment.published = c_.now();
-    moment.next_local = local;
-    // The clocks of the primary's nodes differ a little.
-    cut.time = std::max(cut.time, moment.time);
-    if (cut.shards.empty()) {
-      moment.time = cut.time;
-      moment.local = local;
-      return s_.change({.moment = moment});
-    }
-    ++moment.serial;
-    moment.publishing = true;
-    DRUMLIN_TRY(s_.change({.moment = moment, .cut = std::move(cut)}));
+  Status publish(StagedCut staged, WallTime local) {
+    DRUMLIN_TRY(s_.change(begin_publication(s_.site, std::move(staged), c_.now(), local)));
+    if (!s_.site.moment.publishing) return {};
     c_.runtime.probe("site.cut_recorded");
     confirmed_ = false;
     in_step_ = true;
@@ -290,24 +274,20 @@ class Standby {
   }
 
   Status complete_publication() {
-    shard::SiteMoment moment = s_.site.moment;
-    if (!moment.publishing) return {};
+    if (!s_.site.moment.publishing) return {};
+    const bool is_first = !s_.site.moment.exists();
     DRUMLIN_TRY(c_.each_shard([&](uint32_t number) {
-      return shards_[number]->publish(/*quiet=*/!moment.exists(), report_.verification);
+      return shards_[number]->publish(/*quiet=*/is_first, report_.verification);
     }));
     const shard::Cut& cut = s_.site.cut;
-    if (!moment.exists() && s_.site.record.step != SiteStep::kDetaching) {
+    shard::SiteMoment moment = end_publication(s_.site);
+    if (is_first && s_.site.record.step != SiteStep::kDetaching) {
       // The primary obeys `max_lag` only once it knows of a moment, so it must before a promotion.
       const NextCut confirm{s_.site.record.epoch, c_.local.shard_level(0), cut.time, cut, 0, {}};
       DRUMLIN_TRY(s_.link.ask(confirm).status());
       moment.published = c_.now();  // a node of the primary may have missed it for `max_lag`
       c_.observer.log.info("site", "the standby has a complete copy");
     }
-    moment.time = cut.time;
-    moment.local = moment.next_local;
-    moment.written = cut.written;
-    moment.changes = cut.changes;
-    moment.publishing = false;
     c_.runtime.probe("site.published");
     if (report_.comparing == 0) return s_.change({.moment = moment});
     report_.comparing = 0;
