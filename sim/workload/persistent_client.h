@@ -42,7 +42,11 @@ class PersistentClient {
   }
 
   // The next request goes to a random node first.
-  void choose_node() { node_ = static_cast<uint32_t>(rng.below(cluster_.nodes())); }
+  void choose_node() {
+    if (!stays_) node_ = static_cast<uint32_t>(rng.below(cluster_.nodes()));
+  }
+  // From now on it leaves a node only if that fails, so dead nodes cost one timeout each.
+  void stay_with_node() { stays_ = true; }
   void next_node() { ++node_; }
   // When the last attempt began.
   Instant asked() const { return asked_; }
@@ -60,6 +64,7 @@ class PersistentClient {
   Cluster& cluster_;
   const bool& stopped_;
   uint32_t node_;
+  bool stays_ = false;
   Instant asked_{};
 };
 

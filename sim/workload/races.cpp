@@ -67,6 +67,7 @@ void RaceWorkload::read_back() {
   if (kept_.empty() || plan_.damaged_bits != 0) return;
   stopped_ = false;
   spawn([this](Client& client) {
+    client.stay_with_node();
     for (const Kept& kept : kept_) {
       while (!check(client, kept))
         (void)client.runtime.sleep_for(200ms);

@@ -30,11 +30,11 @@ bool Raft::is_complete(NodeId node) const {
   return has_log(node) && has_data(node);
 }
 
-// A new leader does not know what was committed a moment ago, and asks for all that is.
+// The data of the newest entries may still be on their way. A new leader does not know which
+// entries those are, and asks for all that are committed.
 bool Raft::has_data(NodeId node) const {
   const LogIndex lacking = node == config_.self ? lacks_from_ : progress_.at(node).lacks_from;
-  return lacking == LogIndex() ||
-         lacking > (checked_commit_ == LogIndex() ? commit_ : checked_commit_);
+  return lacking == LogIndex() || lacking > (settled_ == LogIndex() ? commit_ : settled_);
 }
 
 bool Raft::has_log(NodeId node) const {

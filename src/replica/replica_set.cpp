@@ -11,6 +11,7 @@
 namespace drumlin::replica {
 namespace {
 
+constexpr Duration kArrivalTime = 1s;   // after which a new entry's body counts as missing
 constexpr size_t kSnapshotsAtOnce = 2;  // to one peer
 constexpr Duration kSweepPause = 10s;
 
@@ -185,6 +186,7 @@ void ReplicaSet::tick() {
     health_.tick();
     clocks_.look();
     compaction_.look();
+    repair_.missing().end_arrivals(services_.runtime.clock().now() - kArrivalTime);
     if (admitted()) {
       const bool room = space_.level() == Space::Level::kPlenty;
       // Migrates one shard at a time, to keep the load on clients low.

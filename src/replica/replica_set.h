@@ -172,6 +172,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   CopyProof& copy_proof() { return proof_; }
   const Collector& collector() const { return collector_; }
   MissingBodies::Summary missing_bodies() const { return repair_.missing().summary(); }
+  MissingBodies::Summary missing_bodies(uint32_t shard) const {
+    return repair_.missing().summary(shard);
+  }
   Repair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }
   Verifier& verifier() { return verifier_; }

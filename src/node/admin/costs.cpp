@@ -122,6 +122,12 @@ std::vector<std::string> Costs::of_giving_up(const drives::DrivePtr& drive) cons
         "do not answer.",
         with_noun(sole->other_shards, "shard")));
   }
+  if (sole->paired_shards > 0 && drive->usable()) {
+    out.push_back(fmt::format(
+        "The large objects of {} will have one copy, which was not read. Without --force, this "
+        "drive's files are moved first.",
+        with_noun(sole->paired_shards, "shard")));
+  }
   if (std::string coded = coded_bodies_at_risk(*this, drive); !coded.empty())
     out.push_back(std::move(coded));
   return out;

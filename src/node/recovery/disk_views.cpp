@@ -107,8 +107,12 @@ DiskView DiskViews::view(const std::vector<NodeId>& nodes) const {
       disk.retired.push_back(retired.incarnation);
   }
   for (const replica::ShardStatus& shard : parts_.replicas.status()) {
+    // From that level on, a complete log says nothing about bodies.
+    const bool fetches =
+        parts_.replicas.groups().at(GroupId(shard.shard))->applier().level() >= shard::kReceipts &&
+        parts_.replicas.missing_bodies(shard.shard).fetching();
     // A fresh disk has lost nothing, but has no data either.
-    if (parts_.peer_disks.admitted() && shard.sound) out.whole.insert(shard.shard);
+    if (parts_.peer_disks.admitted() && shard.sound && !fetches) out.whole.insert(shard.shard);
     if (shard.role == raft::Role::kLeader) out.led.insert(shard.shard);
   }
   return out;

@@ -130,9 +130,9 @@ Result<ShardRecovery::Plan> Replacement::weigh(const DiskSurvey& survey, Replace
   std::erase_if(lossy.restarts, [](const auto& restart) { return restart.lossless; });
   // Coded bodies can be lost although every shard keeps its majority.
   const bool has_coded = parts_.registry.get().coding.changes != 0;
-  if (!lossy.restarts.empty() || has_coded) {
-    DRUMLIN_ASSIGN(out.loss, parts_.recovery.cost_of(lossy));
-  }
+  DRUMLIN_ASSIGN(out.loss, !lossy.restarts.empty() || has_coded
+                               ? parts_.recovery.cost_of(lossy)
+                               : parts_.recovery.cost_of_copies(plan));
   if (!out.loss.empty() && has_coded) {
     DRUMLIN_ASSIGN(out.unreadable, parts_.recovery.count_unreadable(lossy));
   }

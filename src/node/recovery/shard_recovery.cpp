@@ -121,6 +121,11 @@ Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
     }
     case Step::kOwnKey:
       return parts_.router.own_key_in_memory();
+    case Step::kLacking: {
+      DRUMLIN_ASSIGN(const auto bodies, parts_.replicas.copy_proof().lacking(*group));
+      return encode_value(
+          LackingBodies{group->core().last_index().value(), {bodies.begin(), bodies.end()}});
+    }
     default:
       return Status(Code::kUnsupported, "unknown step of a recovery");
   }
@@ -276,7 +281,59 @@ Result<Remains> ShardRecovery::gather(const Plan& plan) {
 Result<std::string> ShardRecovery::cost_of(const Plan& plan, bool restarts) {
   DRUMLIN_ASSIGN(Remains remains, gather(plan));
   if (!restarts) remains.differences = {};
-  return describe_restarts(plan.restarts, plan.remaining, remains);
+  DRUMLIN_ASSIGN(const std::string copies, cost_of_copies(plan));
+  return copies + describe_restarts(plan.restarts, plan.remaining, remains);
+}
+
+// The bodies that the best replica of the shard lacks, and that no other remaining one confirms.
+Result<size_t> ShardRecovery::count_sole_copies(uint32_t shard, NodeId source,
+                                                const placement::Nodes& remaining) {
+  using replica::CopyState;
+  const Result<std::string> bytes = ask(source, {Step::kLacking, shard});
+  if (bytes.is(Code::kUnsupported))
+    return size_t{0};  // an earlier release, whose log waits for bodies
+  DRUMLIN_TRY(bytes.status());
+  DRUMLIN_ASSIGN(LackingBodies lacking, decode_value<LackingBodies>(*bytes, "list of bodies"));
+  for (const NodeId other : placement::Nodes(parts_.registry.get().shards[shard].holders)) {
+    if (other == source || !remaining.contains(other)) continue;
+    const std::vector<uint64_t> asked = std::exchange(lacking.numbers, {});
+    for (std::span rest(asked); !rest.empty();) {
+      const auto some = rest.first(std::min(rest.size(), replica::CopyProof::kBodiesPerRequest));
+      rest = rest.subspan(some.size());
+      const auto answer = parts_.replicas.copy_proof().ask(
+          other, {shard, lacking.last_index, {some.begin(), some.end()}});
+      for (size_t i = 0; i < some.size(); ++i) {
+        const auto state =
+            answer.ok() ? static_cast<CopyState>(answer->states[i]) : CopyState::kUnknown;
+        if (state == CopyState::kUnknown || state == CopyState::kLacking)
+          lacking.numbers.push_back(some[i]);
+      }
+    }
+  }
+  return lacking.numbers.size();
+}
+
+// A replica with every entry may still lack their bodies.
+Result<std::string> ShardRecovery::cost_of_copies(const Plan& plan) {
+  const auto count = [this, plan](size_t shard) -> Result<size_t> {
+    const auto is_lost = [&](NodeId node) { return !plan.remaining.contains(node); };
+    if (plan.sources[shard] == NodeId() ||
+        std::ranges::none_of(parts_.registry.get().shards[shard].holders, is_lost))
+      return size_t{0};
+    return count_sole_copies(static_cast<uint32_t>(shard), plan.sources[shard], plan.remaining);
+  };
+  size_t bodies = 0;
+  for (const Result<size_t>& each : results_of(parts_.runtime, "ask for bodies",
+                                               plan.sources.size(), kRecoveryStepsAtOnce, count)) {
+    DRUMLIN_TRY(each.status());
+    bodies += *each;
+  }
+  if (bodies == 0) return std::string();
+  return fmt::format(
+      "  - {} large objects or parts, which the remaining nodes have not fetched yet. Keep the "
+      "data "
+      "drives of the lost nodes: `drumlin admin drive add --adopt` can make these readable again\n",
+      bodies);
 }
 
 Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) {

@@ -31,7 +31,7 @@ struct RecoveryStep {
                                    .patient = false,
                                    .versioned = false};
   using Answer = std::string;
-  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kOwnKey };
+  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kOwnKey, kLacking };
   uint8_t task = 0;  // a later release may have further ones
   uint32_t shard = 0;
   std::string order = {};  // of kRestart
@@ -57,6 +57,13 @@ struct ReplicaViews {
       if (a.more()) a(view.shortened);
     }
   }
+};
+
+// The answer to RecoveryStep::kLacking: as CopyProof::lacking(), and the end of the log.
+struct LackingBodies {
+  uint64_t last_index = 0;
+  std::vector<uint64_t> numbers;
+  void fields(auto& a) { a(last_index, numbers); }
 };
 
 // All calls yield.
@@ -95,6 +102,8 @@ class ShardRecovery {
   // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
   // are to wait for new disks instead, and their catalogue is not reconciled.
   Result<std::string> cost_of(const Plan& plan, bool restarts = true);
+  // The part of that cost which needs no restart: the whole copies that only lost disks may have.
+  Result<std::string> cost_of_copies(const Plan& plan);
   // As unreadable_bodies(), from the best copies, so it needs no leaders. Changes nothing.
   Result<std::vector<uint64_t>> count_unreadable(const Plan& plan);
   // REQUIRES: the disks of the lost nodes were retired before the plan was made.
@@ -114,6 +123,8 @@ class ShardRecovery {
   Status add_views(NodeId node, Views& views);
   std::string own_views() const;
   Result<std::string> own_catalogue();
+  Result<size_t> count_sole_copies(uint32_t shard, NodeId source,
+                                   const placement::Nodes& remaining);
   Result<Remains> gather(const Plan& plan);
   Status find_catalogue(const Plan& plan, Remains& remains);
   Result<std::string> find_own_key(const Plan& plan);

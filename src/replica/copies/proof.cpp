@@ -93,6 +93,31 @@ bool CopyProof::is_complete(Group& group, LogIndex index) {
   return census.ok() && census->lacking.empty();
 }
 
+// The log is read first, because its entries may be applied meanwhile.
+Result<std::set<uint64_t>> CopyProof::lacking(Group& group) {
+  const auto shard = static_cast<uint32_t>(group.id().value());
+  std::vector<shard::LargeBody> named;
+  const auto unapplied = [&] { return std::max(group.applied(), group.core().log().start()) + 1; };
+  const LogIndex last = group.core().durable();
+  for (LogIndex next = unapplied(); next <= std::min(last, group.core().durable());) {
+    DRUMLIN_ASSIGN(
+        const auto entries,
+        group.log().read(next, std::min(last, group.core().durable()), /*max_bytes=*/1 << 20));
+    for (const raft::Entry& entry : entries)
+      std::ranges::move(shard::chunks_in(entry.command()), std::back_inserter(named));
+    next = std::max(next + std::max<size_t>(entries.size(), 1), unapplied());
+  }
+  DRUMLIN_ASSIGN(const Census census, Census::take(services_, group));
+  named = chunks_.incomplete(shard, std::move(named));
+  named.insert(named.end(), census.lacking.begin(), census.lacking.end());
+  std::set<uint64_t> out;
+  for (const shard::LargeBody& body : named) {
+    if (!repair_.missing().in_state(shard, MissingBodies::State::kLost).contains(body.number))
+      out.insert(body.number);
+  }
+  return out;
+}
+
 Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   const auto found = groups_.find(GroupId(request.shard));
   if (found == groups_.end() || found->second->life().vacant() ||

@@ -81,6 +81,7 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
     raft::Nodes others =
         vacant ? services.cluster.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
+    if (others.size() == 1) ++out.paired_shards;
     // This spares the usual case a question about each body.
     const auto is_complete = [&](NodeId node) {
       const Result<CopyAnswers> answers = proof.ask(node, request);

@@ -105,13 +105,25 @@ void MissingBodies::reschedule(uint32_t shard, uint64_t body, State state, Insta
   insert(std::move(*entry));
 }
 
+void MissingBodies::end_arrivals(Instant before) {
+  for (const auto& [number, shard] : shards_) {
+    for (const uint64_t body : std::set(in_state(number, State::kArriving))) {
+      const Entry& entry = shard.entries.at(body);
+      if (entry.since < before) reschedule(number, body, State::kWanted, entry.body.due);
+    }
+  }
+}
+
+void MissingBodies::note_progress(uint32_t shard, uint64_t body) {
+  if (contains(shard, body)) shards_.at(shard).entries.at(body).progressed = true;
+}
+
 std::optional<MissingBodies::Body> MissingBodies::begin_attempt(Instant now) {
   if (next_due() > now) return std::nullopt;
   const auto [due, shard, body] = *by_time_.begin();
   Entry entry = extract(shard, body).value();
   entry.busy = true;
-  entry.added_again = false;
-  entry.body.state = std::max(entry.body.state, State::kWanted);
+  entry.added_again = entry.progressed = false;
   insert(entry);
   return std::move(entry.body);
 }
@@ -121,7 +133,7 @@ void MissingBodies::end_attempt(uint32_t shard, uint64_t body, std::optional<Sta
   std::optional<Entry> entry = extract(shard, body);
   if (!entry || (!failure && !entry->added_again)) return;
   entry->busy = false;
-  entry->body.state = failure.value_or(State::kWanted);
+  entry->body.state = failure.value_or(std::min(entry->body.state, State::kWanted));
   entry->body.due = due;
   insert(std::move(*entry));
 }

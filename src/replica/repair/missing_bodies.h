@@ -75,8 +75,18 @@ class MissingBodies {
   void reschedule(uint32_t shard, uint64_t body, State state, Instant due);
 
   Instant next_due() const { return by_time_.empty() ? kNever : std::get<0>(*by_time_.begin()); }
+  // Bodies that have been arriving since before that time count as wanted.
+  void end_arrivals(Instant before);
   // A body that is due. It stays in the set, but is not returned again before end_attempt().
   std::optional<Body> begin_attempt(Instant now);
+  // The attempt has fetched a chunk.
+  void note_progress(uint32_t shard, uint64_t body);
+  bool has_progressed(uint32_t shard, uint64_t body) const {
+    return contains(shard, body) && of(shard).entries.at(body).progressed;
+  }
+  bool is_busy(uint32_t shard, uint64_t body) const {
+    return contains(shard, body) && of(shard).entries.at(body).busy;
+  }
   // Without a `failure` the body leaves the set, unless it was added again meanwhile.
   void end_attempt(uint32_t shard, uint64_t body, std::optional<State> failure, Instant due);
 
@@ -86,6 +96,7 @@ class MissingBodies {
     Instant since{};
     bool busy = false;
     bool added_again = false;
+    bool progressed = false;
   };
   struct Shard {
     std::map<uint64_t, Entry> entries;

@@ -21,7 +21,7 @@ constexpr Duration kOtherSiteRetryDelay = 10s;
 constexpr Duration kRepairHedgeDelay = 1s;  // until another replica is asked too
 
 constexpr size_t kRepairWorkers = 4;
-constexpr Duration kArrivalTime = 1s;  // for chunks that the router is still sending
+constexpr Duration kRouterFirst = 100ms;  // until a body that the router sends is looked after
 constexpr size_t kMaxRequestsPerReplica = 8;
 constexpr size_t kMaxConcurrentFetches = 4;
 constexpr Duration kChunkFetchTimeout = 5s;  // per request
@@ -68,6 +68,7 @@ void Repair::work(Cancellation& stop, bool restores_pieces) {
     if (now >= look) {
       (void)restore_damaged(after(services_.runtime.clock(), kRestoreRoundTimeout));
       probe_absent_drives();
+      probe_lost_bodies();
       look = after(services_.runtime.clock(), kDamagePollInterval);
     } else if (const auto body = missing_.begin_attempt(now)) {
       if (missing_.next_due() != kNever) wanted_.notify_one();
@@ -150,8 +151,8 @@ void Repair::expect(uint32_t shard, const shard::LargeBody& body, LogIndex entry
   if (!services_.kv.durable() || chunks_.here(shard, body)) return;
   services_.runtime.probe("chunks.entry_came_first");
   const Instant now = services_.runtime.clock().now();
-  if (missing_.next_due() > now + kArrivalTime) wanted_.notify_one();
-  missing_.add({shard, body, entry, State::kArriving, now + kArrivalTime}, now);
+  if (missing_.next_due() > now + kRouterFirst) wanted_.notify_one();
+  missing_.add({shard, body, entry, State::kArriving, now + kRouterFirst}, now);
 }
 
 void Repair::retry_all(uint32_t shard, State from, State to) {
@@ -173,6 +174,18 @@ void Repair::probe_absent_drives() {
         !awaited.empty())
       missing_.reschedule(shard, *awaited.begin(), State::kAway, services_.runtime.clock().now());
   }
+}
+
+// Another node may have adopted a drive. The lost bodies take turns in finding that out.
+void Repair::probe_lost_bodies() {
+  auto& [shard, body] = probed_;
+  if (missing_.is_busy(shard, body) || missing_.summary().lost == 0) return;
+  while (missing_.in_state(shard, State::kLost).upper_bound(body) ==
+         missing_.in_state(shard, State::kLost).end())
+    probed_ = {(shard + 1) % services_.cluster.shards(), 0};
+  body = *missing_.in_state(shard, State::kLost).upper_bound(body);
+  missing_.reschedule(shard, body, State::kLost, services_.runtime.clock().now());
+  wanted_.notify_one();
 }
 
 Status Repair::complete(uint32_t shard, const shard::LargeBody& body, Instant deadline, Rate rate) {
@@ -267,7 +280,9 @@ Repair::Found Repair::fetch_all(uint32_t shard, const shard::LargeBody& body,
                                        shared->body.chunk_bytes},
                                       deadline);
             shared->worst = std::max(shared->worst, found);
-            if (found != Found::kFetched || rate == Rate::kUnlimited) return;
+            if (found != Found::kFetched) return;
+            missing_.note_progress(shard, shared->body.number);
+            if (rate == Rate::kUnlimited) return;
             // Afterwards, because a wait before the fetch could use up the deadline every time.
             const uint64_t bytes = shared->body.size / shared->body.crcs.size();
             services_.snapshots
@@ -347,13 +362,23 @@ void Repair::attempt(const MissingBodies::Body& body) {
   // A node with a stray copy may have handed the body over since the replicas were asked.
   if (group.life().vacant() || here.ok() || (gone.ok() && *gone) || chunks_.here(shard, body.row)) {
     missing_.end_attempt(shard, number, std::nullopt, clock.now());
+    for (const auto& [id, each] : groups_) {
+      if (body.state != State::kLost || !chunks_.here(shard, body.row)) break;
+      retry_all(static_cast<uint32_t>(id.value()), State::kLost, State::kDeferred);
+    }
+  } else if (body.state == State::kLost && !here.is(Reason::kDriveAway) &&
+             changes == drive_changes() &&
+             (here.is(Code::kNotFound) || !missing_.has_progressed(shard, number))) {
+    // A node that is silent now had said that it lacks the body.
+    return missing_.end_attempt(shard, number, State::kLost, time_of_next_attempt());
   } else if (!is_deferred && missing_.in_state(shard, State::kDeferred).contains(number)) {
     return missing_.end_attempt(shard, number, State::kDeferred, after(clock, kBodyRetryDelay));
   } else if (!here.is(Code::kNotFound) || changes != drive_changes()) {
     // A drive that was adopted since the look for the file may have it.
     const bool leads = group.core().role() == raft::Role::kLeader;
-    const bool waits_for_node =
-        !here.is(Code::kNoSpace) && (leads || (is_deferred && leader_lacks(shard, body.row)));
+    const bool waits_for_node = !here.is(Code::kNoSpace) &&
+                                !missing_.has_progressed(shard, number) &&
+                                (leads || (is_deferred && leader_lacks(shard, body.row)));
     return missing_.end_attempt(shard, number, waits_for_node ? State::kDeferred : State::kOverdue,
                                 after(clock, kBodyRetryDelay));
   } else if (here.is(Reason::kDriveAway)) {

@@ -100,6 +100,7 @@ class Repair {
   using State = MissingBodies::State;
   void retry_all(uint32_t shard, State from, State to);
   void probe_absent_drives();
+  void probe_lost_bodies();
   using Take = std::function<Found(const Result<Blob>& answer)>;
   std::vector<NodeId> others(uint32_t shard) const;
   template <typename Request>
@@ -129,6 +130,7 @@ class Repair {
   Space& space_;
   Chunks& chunks_;
   MissingBodies missing_;
+  std::pair<uint32_t, uint64_t> probed_;  // shard and number of the lost body whose turn it was
   std::set<std::string> damaged_pieces_;  // by their keys in the kv
   std::string last_piece_;                // that was tried; the next round begins behind it
   std::map<std::string, Instant> given_up_pieces_;  // with the time of their next attempt

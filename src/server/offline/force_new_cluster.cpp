@@ -38,6 +38,8 @@ void say_what_may_be_missing(const node::Survivor& found) {
     fmt::print("  - EVERYTHING of {} shards: {}\n", found.unfilled.size(), list(found.unfilled));
   }
   fmt::print(
+      "  - large objects that it had not fetched yet: `drumlin admin verify` will name them\n");
+  fmt::print(
       "  - writes that the others (nodes {}) had acknowledged and that had not reached this node: "
       "those of the last moments before they were lost, or all since this node last ran with "
       "them\n",

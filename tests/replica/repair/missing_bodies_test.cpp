@@ -14,6 +14,15 @@ struct MissingBodiesTest : ::testing::Test {
   MissingBodies set;
 };
 
+TEST_F(MissingBodiesTest, ABodyThatDoesNotArriveCountsAlthoughNoAttemptHasBegun) {
+  set.add({1, {5, 0, 0, {}}, LogIndex(9), State::kArriving, at(2s)}, at(1s));
+  set.end_arrivals(at(1s));
+  EXPECT_TRUE(set.summary().complete());
+  set.end_arrivals(at(2s));
+  EXPECT_EQ(set.summary().wanted, 1U);
+  EXPECT_EQ(set.lacks_from(1), LogIndex(9));
+}
+
 TEST_F(MissingBodiesTest, ABodyCountsUntilAnAttemptSucceeds) {
   want(1, 5, 3s);
   want(2, 5, 1s);

@@ -41,6 +41,23 @@ TEST(Buckets, ACreationPassesTheRowOfAHistoryThatWasGivenUp) {
   });
 }
 
+TEST(Buckets, AChangeOutlastsAQueueThatIsFullForAMoment) {
+  Cluster c;
+  c.run([&] {
+    Driver d(c);
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& /*command*/) {
+      if (c.proposals == 1) c.refuse_proposals = Status(Code::kExhausted, "the queue is full");
+    };
+    c.proposals = 0;
+    c.world.spawn("queue drains", [&] {
+      c.world.sleep_for(2s).ignore();
+      c.refuse_proposals = {};
+    });
+    EXPECT_TRUE(d.buckets.create("b", c.in(5s)).ok());
+    EXPECT_EQ(c.record("b")->state, BucketState::kActive);
+  });
+}
+
 TEST(Buckets, Life) {
   Cluster c;
   c.run([&] {
