@@ -162,7 +162,8 @@ Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, I
     return until - local_.cluster_time(runtime_.clock()) >= age_;
   };
   if (lasts(bucket)) return bucket;
-  DRUMLIN_TRY(renewal_.lock(deadline));
+  if (!renewal_.lock(deadline).ok())
+    return Status(Code::kUnavailable, "another request still begins the recording of changes");
   const Mutex::Guard guard(renewal_, Mutex::Adopt());
   // Another node may renew it at the same time. One change is enough, and each makes all cached
   // records stale.

@@ -8,6 +8,7 @@
 #include "base/search.h"
 #include "raft/quorum.h"
 #include "replica/read_state.h"
+#include "shard/placement.h"
 #include "shard/registry/types.h"
 
 namespace drumlin::node {
