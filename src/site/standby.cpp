@@ -12,8 +12,8 @@
 #include "shard/large/codec.h"
 #include "shard/remotes/remote.h"
 #include "site/figures.h"
-#include "site/publication.h"
-#include "site/shard_copier.h"
+#include "site/staging/publication.h"
+#include "site/staging/shard_copier.h"
 
 namespace drumlin::site {
 namespace {

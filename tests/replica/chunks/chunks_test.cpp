@@ -234,6 +234,26 @@ TEST_F(ChunksTest, AreNotReadForTheirEntry) {
   EXPECT_EQ(bodies.reads, 0u);
 }
 
+TEST_F(ChunksTest, ThatWereDeletedFromOutsideAreMissedBeforeAnotherCopyIsGivenUp) {
+  open({NodeId(1)});
+  lead();
+  const uint64_t n = begin();
+  for (uint32_t i = 0; i < 2; ++i)
+    EXPECT_TRUE(store(n, i, chunks[i]).ok());
+  write(put(body_of(n, chunks)));
+  const auto expect_lacking = [&](const std::set<uint64_t>& lacking) {
+    world.run([&] {
+      EXPECT_EQ(set->copy_proof().answer({}).value().complete, lacking.empty());
+      EXPECT_EQ(set->copy_proof().lacking(*set->group(0)).value(), lacking);
+    });
+  };
+  expect_lacking({});
+  kv::Batch batch;
+  ASSERT_TRUE(bodies.drop({0, 0, n, 1}, chunks[1].size(), batch).ok());
+  ASSERT_TRUE(storage->kv.write(batch, kv::Access::kBlocking).ok());
+  expect_lacking({n});
+}
+
 // Relaxed syncs (wal::SyncPolicy): the log has lost the entry that began a body, and another body
 // begins there.
 TEST_F(ChunksTest, OfABodyThatTheLogHasLostAreNobodys) {

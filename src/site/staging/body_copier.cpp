@@ -1,4 +1,4 @@
-#include "site/body_copier.h"
+#include "site/staging/body_copier.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "site/publication.h"
+#include "site/staging/publication.h"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "site/body_copier.h"
+#include "site/staging/body_copier.h"
 
 namespace drumlin::site {
 

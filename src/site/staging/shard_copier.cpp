@@ -1,4 +1,4 @@
-#include "site/shard_copier.h"
+#include "site/staging/shard_copier.h"
 
 #include <algorithm>
 #include <set>
