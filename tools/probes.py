@@ -80,7 +80,7 @@ RARE = {
     "sim.drive_given_up", "sim.final_repair", "sim.drive_spared", "sim.majority_lost", "sim.node_spared",
     "drives.partial_file_moved", "router.values_after_keys", "router.transaction_withdrawn",
     "site.body_fetched_apart", "site.body_gone", "site.gap", "site.lost_data", "site.other_history", "site.thawed",
-    "site.yield_refused", "replica.log_over_limit",
+    "site.yield_refused", "site.parts_in_common", "replica.log_over_limit",
     "backup.late_transaction", "buggify.backup.long_cut", "sim.backup_pruned", "sim.prune_interrupted",
     "sim.cut_of_versions_restored", "sim.moment_of_versions_restored", "sim.tier_object_damaged",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
