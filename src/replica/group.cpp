@@ -252,7 +252,7 @@ void Group::tell_of_events() {
   }
 }
 
-// The bodies of the entries that were in the log at the start are looked for when these are applied.
+// Entries that were in the log at the start count as lacking their bodies until they are applied.
 void Group::note_missing_bodies() {
   const LogIndex lacking = loop_.lacks_from(id_);
   const bool replays = applied() < recovered_ && (lacking == LogIndex() || lacking > applied());

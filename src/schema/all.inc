@@ -1,4 +1,4 @@
-// The rows of all answers, each after those that it contains. The including file defines the macros.
+// The rows of all answers, each after those that it contains. Its includer defines the macros.
 #include "schema/remotes.inc"
 #include "schema/site.inc"
 #include "schema/storage.inc"

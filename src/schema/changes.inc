@@ -7,7 +7,8 @@ ANSWER(PreviousVersion, "",
   OPTIONAL(std::string, version_id))
 
 ANSWER(Change, "",
-  MEMBER(std::string, change, "written, described, tagged, acl, locked, deleted or version-deleted.")
+  MEMBER(std::string, change,
+         "written, described, tagged, acl, locked, deleted or version-deleted.")
   OPTIONAL(std::string, bucket)
   OPTIONAL(std::string, namespace_)
   MEMBER(std::string, key)

@@ -7,7 +7,8 @@ ANSWER(TransactionStep, "",
   MEMBER(size_t, attempt)
   MEMBER(double, sent_ms, "Since the request.")
   MEMBER(double, answered_ms, "Since the request.")
-  MEMBER(std::string, answer, "yes, locked (by another transaction), condition (one does not hold), "
+  MEMBER(std::string, answer,
+         "yes, locked (by another transaction), condition (one does not hold), "
          "given up (others have ended the transaction), already (done before), refused or none.")
   OPTIONAL(uint64_t, entry, "Its index in the shard's log.")
   OPTIONAL(std::string, transaction, "This attempt's id in the shards.")

@@ -6,6 +6,7 @@
 
 #include "placement/disks.h"
 #include "placement/restart_rules.h"
+#include "replica/copies/sole_copies.h"
 #include "replica/read_state.h"
 #include "router/router.h"
 #include "runtime/fan_out.h"
@@ -288,7 +289,6 @@ Result<std::string> ShardRecovery::cost_of(const Plan& plan, bool restarts) {
 // The bodies that the best replica of the shard lacks, and that no other remaining one confirms.
 Result<size_t> ShardRecovery::count_sole_copies(uint32_t shard, NodeId source,
                                                 const placement::Nodes& remaining) {
-  using replica::CopyState;
   const Result<std::string> bytes = ask(source, {Step::kLacking, shard});
   if (bytes.is(Code::kUnsupported))
     return size_t{0};  // an earlier release, whose log waits for bodies
@@ -296,19 +296,8 @@ Result<size_t> ShardRecovery::count_sole_copies(uint32_t shard, NodeId source,
   DRUMLIN_ASSIGN(LackingBodies lacking, decode_value<LackingBodies>(*bytes, "list of bodies"));
   for (const NodeId other : placement::Nodes(parts_.registry.get().shards[shard].holders)) {
     if (other == source || !remaining.contains(other)) continue;
-    const std::vector<uint64_t> asked = std::exchange(lacking.numbers, {});
-    for (std::span rest(asked); !rest.empty();) {
-      const auto some = rest.first(std::min(rest.size(), replica::CopyProof::kBodiesPerRequest));
-      rest = rest.subspan(some.size());
-      const auto answer = parts_.replicas.copy_proof().ask(
-          other, {shard, lacking.last_index, {some.begin(), some.end()}});
-      for (size_t i = 0; i < some.size(); ++i) {
-        const auto state =
-            answer.ok() ? static_cast<CopyState>(answer->states[i]) : CopyState::kUnknown;
-        if (state == CopyState::kUnknown || state == CopyState::kLacking)
-          lacking.numbers.push_back(some[i]);
-      }
-    }
+    lacking.numbers = replica::unconfirmed_by(other, parts_.replicas.copy_proof(),
+                                              {shard, lacking.last_index}, lacking.numbers);
   }
   return lacking.numbers.size();
 }

@@ -63,7 +63,8 @@ class Chunks {
   // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
   std::optional<Blob> read_former(const ChunkId& id);
   // Removes all chunks of a body that is deleted, or that is coded and has the proof `of_holders`.
-  // Yields. After an error some may still be there: call it again later. kCoded: it needs that proof.
+  // Yields. After an error some may still be there: call it again later.
+  // kCoded: the body is coded, and the proof of its fragments' holders is missing.
   Status remove(uint32_t shard, uint64_t body,
                 const std::optional<drives::DeletionProof>& of_holders);
 

@@ -1,7 +1,7 @@
 // Collector: finds the files on this node that may be unneeded or misplaced, asks the witnesses
 // that drives/deletion.h names, and does what that decides.
 //
-//   a copy of a shard that has left   goes on the word of its voters, or is sent to them (strays.h)
+//   a copy of a shard that has left   is deleted if its voters agree, or is sent to them (strays.h)
 //   a fragment that is garbage        goes if a majority of the voters say so, since one replica
 //                                     with a wrong state could otherwise destroy all fragments
 //   a fragment that is a stray        goes if the leader also finds all fragments of its body at

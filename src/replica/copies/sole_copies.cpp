@@ -12,25 +12,6 @@
 namespace drumlin::replica {
 namespace {
 
-// Of `bodies`, those that the node does not confirm.
-std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies request,
-                                     std::span<const uint64_t> bodies) {
-  std::vector<uint64_t> out;
-  while (!bodies.empty()) {
-    const auto some = bodies.first(std::min(bodies.size(), CopyProof::kBodiesPerRequest));
-    request.bodies.assign(some.begin(), some.end());
-    const Result<CopyAnswers> answers = proof.ask(node, request);
-    if (!answers.ok()) break;
-    for (size_t i = 0; i < some.size(); ++i) {
-      const auto state = static_cast<CopyState>(answers->states[i]);
-      if (state == CopyState::kUnknown || state == CopyState::kLacking) out.push_back(some[i]);
-    }
-    bodies = bodies.subspan(some.size());
-  }
-  out.insert(out.end(), bodies.begin(), bodies.end());
-  return out;
-}
-
 bool may_have_copies(drives::BodyFiles& files, uint32_t shard, const drives::DrivePtr& drive) {
   const auto listed = files.list(shard, drive);
   const auto is_copy = [](const drives::BodyFiles::Listed& file) { return file.id.is_copy(); };
@@ -61,6 +42,24 @@ std::map<GroupId, LogIndex> await_present_entries(Services& services, const Grou
 }
 
 }  // namespace
+
+std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies request,
+                                     std::span<const uint64_t> bodies) {
+  std::vector<uint64_t> out;
+  while (!bodies.empty()) {
+    const auto some = bodies.first(std::min(bodies.size(), CopyProof::kBodiesPerRequest));
+    request.bodies.assign(some.begin(), some.end());
+    const Result<CopyAnswers> answers = proof.ask(node, request);
+    if (!answers.ok()) break;
+    for (size_t i = 0; i < some.size(); ++i) {
+      const auto state = static_cast<CopyState>(answers->states[i]);
+      if (state == CopyState::kUnknown || state == CopyState::kLacking) out.push_back(some[i]);
+    }
+    bodies = bodies.subspan(some.size());
+  }
+  out.insert(out.end(), bodies.begin(), bodies.end());
+  return out;
+}
 
 Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& services,
                                     const Groups& groups, CopyProof& proof) {

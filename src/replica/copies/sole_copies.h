@@ -3,11 +3,17 @@
 
 #include <cstdint>
 #include <set>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "replica/copies/proof.h"
 
 namespace drumlin::replica {
+
+// Of `bodies`, those that the node does not confirm, also because it does not answer. Yields.
+std::vector<uint64_t> unconfirmed_by(NodeId node, CopyProof& proof, AskCopies request,
+                                     std::span<const uint64_t> bodies);
 
 struct SoleCopies {
   // With a body that is not coded, that no other drive of this node has, and for which no other
