@@ -111,10 +111,9 @@ Result<std::set<uint64_t>> CopyProof::lacking(Group& group) {
   named = chunks_.incomplete(shard, std::move(named));
   named.insert(named.end(), census.lacking.begin(), census.lacking.end());
   std::set<uint64_t> out;
-  for (const shard::LargeBody& body : named) {
-    if (!repair_.missing().in_state(shard, MissingBodies::State::kLost).contains(body.number))
-      out.insert(body.number);
-  }
+  // Also those that count as lost, because another node may have found them again.
+  for (const shard::LargeBody& body : named)
+    out.insert(body.number);
   return out;
 }
 

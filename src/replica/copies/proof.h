@@ -73,8 +73,7 @@ class CopyProof {
   // Whether the shard's leader confirms that all its coded bodies can be read.
   bool fragments_suffice(uint32_t shard) const;
   Result<CopyAnswers> answer(const AskCopies& request);
-  // The bodies that this replica's state or log names, and of which it has no copy. Without those
-  // that all replicas have said they lack.
+  // The bodies that this replica's state or log names, and of which it has no copy.
   Result<std::set<uint64_t>> lacking(Group& group);
 
  private:
