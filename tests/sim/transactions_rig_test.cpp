@@ -36,7 +36,7 @@ TEST(TransactionsRig, SchedulesCommitTransactions) {
   }
 }
 
-std::string events_of(const Schedule& schedule) {
+std::string logged_text_of(const Schedule& schedule) {
   std::string out;
   uint64_t checks = 0;
   const ScheduleListener listener{{}, [&](std::string_view line) { (out += line) += '\n'; }};
@@ -51,7 +51,7 @@ TEST(TransactionsRig, ACutIsAcceptedOnlyWithoutMovesAndHalfCommits) {
     schedule.insert(schedule.end(), 2, "cut");
     schedule.insert(schedule.end(), between, "deliver 1");
     schedule.insert(schedule.end(), 2, "cut");
-    return events_of(schedule).find("the cut is accepted") != std::string::npos;
+    return logged_text_of(schedule).find("the cut is accepted") != std::string::npos;
   };
   EXPECT_TRUE(accepts(2, 0)) << "prepared in both shards";
   EXPECT_FALSE(accepts(1, 1));
