@@ -107,8 +107,8 @@ const store::RemoteListing& Remotes::known() const {
   return parts_->known;
 }
 
-Result<boost::json::object> Remotes::undelivered(Task task, const std::string& bucket,
-                                                 const std::string& after) {
+Result<schema::UndeliveredPage> Remotes::undelivered(Task task, const std::string& bucket,
+                                                     const std::string& after) {
   return handle_undelivered(parts_->c, task, bucket, after);
 }
 

@@ -5,7 +5,6 @@
 // works on the shards that it leads.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <memory>
 #include <string>
 
@@ -41,8 +40,8 @@ class Remotes final : public router::RemoteService {
   // Applies `task` to one page of the messages that were set aside, for one bucket or for all
   // (empty), including the changes of consumer groups. Returns the response of /v1/undelivered.
   // Yields.
-  Result<boost::json::object> undelivered(Task task, const std::string& bucket,
-                                          const std::string& after);
+  Result<schema::UndeliveredPage> undelivered(Task task, const std::string& bucket,
+                                              const std::string& after);
 
   // One page of the objects in a tier that no version needs, as the response of
   // /v1/remotes/NAME/unused: see unused_objects.h. Yields.

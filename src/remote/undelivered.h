@@ -1,7 +1,6 @@
 // The messages that were set aside (store/undelivered.h). Internal to the room.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <string>
 
 #include "remote/context.h"
@@ -19,8 +18,9 @@ struct RefusedMessage {
 // Both yield.
 Status set_aside(Context& c, const RefusedMessage& refused);
 // As Remotes::undelivered().
-Result<boost::json::object> handle_undelivered(Context& c, Remotes::Task task,
-                                               const std::string& bucket, const std::string& after);
+Result<schema::UndeliveredPage> handle_undelivered(Context& c, Remotes::Task task,
+                                                   const std::string& bucket,
+                                                   const std::string& after);
 
 observe::Counter& undelivered_messages(observe::Metrics& metrics);
 observe::Counter& missed_changes(observe::Metrics& metrics);

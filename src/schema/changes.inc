@@ -36,3 +36,20 @@ ANSWER(Change, "",
 ANSWER(SetAsidePage, "",
   MEMBER(std::vector<Change>, changes)
   OPTIONAL(std::string, next, "`after` for the next page."))
+
+// Also a stored format: see store/undelivered.h.
+ANSWER(UndeliveredMessage, "",
+  MEMBER(std::string, id)
+  MEMBER(std::string, bucket, "`~NAME` for a namespace.")
+  OPTIONAL(std::string, webhook)
+  OPTIONAL(std::string, group)
+  MEMBER(std::string, key)
+  MEMBER(WallTime, time)
+  OPTIONAL(std::optional<size_t>, attempts, "Of a group.")
+  ADDED(std::string, error, "Of the last attempt.")
+  OPTIONAL(std::optional<EventMessage>, message, "Of a webhook: the S3 event message.")
+  OPTIONAL(std::optional<bool>, delivered, "After resending."))
+
+ANSWER(UndeliveredPage, "",
+  MEMBER(std::vector<UndeliveredMessage>, messages)
+  OPTIONAL(std::string, next, "`after` for the next page."))

@@ -30,7 +30,8 @@ using NodeIds = std::set<NodeId>;
 using CountsByName = std::map<std::string, uint64_t>;
 using Unsigned64 = uint64_t;  // may exceed a signed integer
 using NumberOrText = boost::json::value;
-// api/openapi describes these three.
+// api/openapi describes these four.
+using EventMessage = boost::json::value;
 using RequestAttributes = boost::json::value;
 using NodeDetails = boost::json::value;
 using RemoteSettings = boost::json::value;

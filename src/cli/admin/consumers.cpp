@@ -1,20 +1,12 @@
 #include "cli/admin/consumers.h"
 #include <fmt/format.h>
 #include "base/text/uri.h"
+#include "base/text/utc.h"
 #include "cli/api_call.h"
 #include "observe/escape.h"
 #include "transfer/text.h"
 
 namespace drumlin::cli {
-namespace {
-
-std::string shown_field(ObjectRef of, std::string_view name) {
-  const auto* const value = of.object.if_contains(name);
-  if (value == nullptr) return {};
-  return value->is_string() ? transfer::printable(value->get_string()) : json::serialize(*value);
-}
-
-}  // namespace
 
 int run_admin_consumers(const Settings& settings, bool as_json) {
   return ask_and_print(
@@ -39,22 +31,20 @@ int run_admin_undelivered(const Settings& settings, const UndeliveredCommand& co
     size_t delivered = 0;
     std::string next;
     do {
-      DRUMLIN_ASSIGN(const json::object page,
-                     ask_json(runtime, settings, method, target + percent_encode(next)));
-      for (const json::value& each : page.at("messages").as_array()) {
-        const bool done = shown_field(each, "delivered") == "true";
+      DRUMLIN_ASSIGN(const schema::UndeliveredPage page,
+                     ask_node(runtime, settings, method, target + percent_encode(next)));
+      for (const schema::UndeliveredMessage& each : page.messages) {
+        const bool done = each.delivered == true;
         ++all;
         if (done) ++delivered;
-        const std::string group = shown_field(each, "group");
-        fmt::print("{}\n", command.json
-                               ? observe::escape_controls(json::serialize(each))
-                               : fmt::format("{}  {}  {}/{}  {}", shown_field(each, "time"),
-                                             group.empty() ? shown_field(each, "webhook")
-                                                           : "group " + group,
-                                             shown_field(each, "bucket"), shown_field(each, "key"),
-                                             done ? "delivered" : shown_field(each, "error")));
+        const std::string line =
+            fmt::format("{}  {}  {}/{}  {}", rfc3339(each.time),
+                        each.group.empty() ? each.webhook : "group " + each.group, each.bucket,
+                        each.key, done ? "delivered" : each.error);
+        fmt::print("{}\n", command.json ? observe::escape_controls(json::serialize(to_json(each)))
+                                        : transfer::printable(line));
       }
-      next = shown_field(page, "next");
+      next = page.next;
     } while (!next.empty());
     if (command.resend && delivered < all)
       return {Code::kRefused, fmt::format("{} of {} messages have failed again, and are kept",

@@ -11,7 +11,7 @@ Result<std::string> EventAdmin::on(const api::Undelivered& request) const {
   if (request.task == api::Undelivered::Task::kResend) task = Task::kResend;
   if (request.task == api::Undelivered::Task::kDiscard) task = Task::kDiscard;
   DRUMLIN_ASSIGN(const auto page, remotes.undelivered(task, request.bucket, request.after));
-  return schema::text_of(boost::json::value(page));
+  return schema::text_of(page);
 }
 
 Result<std::string> EventAdmin::on(const api::ListUnusedObjects& request) const {

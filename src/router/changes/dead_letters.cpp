@@ -1,13 +1,11 @@
 #include "router/changes/dead_letters.h"
 #include <fmt/format.h>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <memory>
 #include <utility>
 #include "auth/principal.h"
 #include "base/hash/digest.h"
-#include "base/text/utc.h"
-#include "observe/log.h"
+#include "schema/schema.h"
 #include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
 #include "store/undelivered.h"
@@ -27,23 +25,17 @@ std::string key_prefix(const shard::BucketRecord& bucket, const std::string& con
 }
 
 Result<store::UndeliveredChange> parse_entry(std::string_view text) {
-  boost::json::error_code error;
-  const boost::json::value entry = boost::json::parse(text, error);
-  const auto field = [&](std::string_view name) {
-    const auto* const value = entry.is_object() ? entry.get_object().if_contains(name) : nullptr;
-    return value != nullptr ? *value : boost::json::value();
-  };
-  const auto text_of = [&](std::string_view name) {
-    const boost::json::value value = field(name);
-    return value.is_string() ? std::string(value.get_string()) : std::string();
-  };
+  const boost::json::value stored = schema::parse_or_null(text);
+  schema::UndeliveredMessage entry;
+  const auto* const encoded =
+      from_json(stored, entry).ok() ? stored.get_object().if_contains("event") : nullptr;
   std::string bytes;
-  if (!base64_decode(text_of("event"), bytes))
+  if (encoded == nullptr || !encoded->is_string() || !base64_decode(encoded->get_string(), bytes))
     return Status(Code::kCorrupt, "a change that was set aside cannot be read");
   DRUMLIN_ASSIGN(shard::Event event, shard::decode_event(bytes));
   feed::Change change{0, std::make_shared<const shard::Event>(std::move(event))};
-  return store::UndeliveredChange{text_of("id"), std::move(change),
-                                  field("attempts").to_number<uint32_t>(error), text_of("error")};
+  return store::UndeliveredChange{entry.id, std::move(change),
+                                  static_cast<uint32_t>(entry.attempts.value_or(0)), entry.error};
 }
 
 }  // namespace
@@ -65,14 +57,10 @@ Status DeadLetters::add(const shard::BucketRecord& bucket, const store::Delivery
   event.image.reset();
   event.prepared.clear();
   event.resent.reset();
-  const boost::json::object entry{{"id", id},
-                                  {"bucket", bucket.name},
-                                  {"group", name},
-                                  {"key", observe::json_safe(event.key)},
-                                  {"time", rfc3339(event.time)},
-                                  {"attempts", group.attempts.of(event.serial)},
-                                  {"error", observe::json_safe(group.error)},
-                                  {"event", base64_encode(shard::encode_event(event))}};
+  boost::json::value entry =
+      to_json(schema::UndeliveredMessage{id, bucket.name, /*webhook=*/{}, name, event.key,
+                                         event.time, group.attempts.of(event.serial), group.error});
+  entry.as_object()["event"] = base64_encode(shard::encode_event(event));
   const Status kept = store::keep_undelivered(store_, key_prefix(bucket, group.name) + id,
                                               boost::json::serialize(entry), as_cluster(deadline));
   // The caller would take the store's own codes for news about `bucket`.
