@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <functional>
+#include <set>
 #include "base/text/text.h"
 #include "cli/api_call.h"
 #include "cli/shell/units.h"
@@ -116,11 +117,13 @@ int send_request(Runtime& runtime, const Settings& settings, std::string_view me
 }
 
 // False: the answer names no cost.
-bool print_cost(const json::value& answer) {
+bool print_cost(const json::value& answer, std::set<std::string>& printed) {
   const json::value* const cost = answer.as_object().if_contains("cost");
   if (cost == nullptr) return false;
-  for (const json::value& sentence : cost->as_array())
-    fmt::print("Cost: {}\n", std::string_view(sentence.as_string()));
+  for (const json::value& sentence : cost->as_array()) {
+    const auto [text, is_new] = printed.emplace(sentence.as_string());
+    if (is_new) fmt::print("Cost: {}\n", *text);
+  }
   std::fflush(stdout);
   return true;
 }
@@ -172,10 +175,12 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
                        ClusterOutput output, const ReportAnswer& report) {
   const std::string estimate =
       target + (target.find('?') == std::string::npos ? "?" : "&") + "dry-run";
+  std::set<std::string> printed;
   if (output.dry_run) {
     return run_request(
-        settings, method, estimate, output.json, [](Runtime& /*runtime*/, const AnyAnswer& answer) {
-          if (!print_cost(answer.value))
+        settings, method, estimate, output.json,
+        [&](Runtime& /*runtime*/, const AnyAnswer& answer) {
+          if (!print_cost(answer.value, printed))
             fmt::print("This loses no data, and the cluster survives as much as now.\n");
           fmt::print("Nothing was changed.\n");
           return Status();
@@ -185,9 +190,14 @@ int run_costly_request(const Settings& settings, std::string_view method, const 
     if (!output.json) {
       // Earlier releases know no dry run. Any other error is that of the request itself.
       const auto answer = ask_api(runtime, settings, method, estimate);
-      if (answer.ok()) print_cost(json::parse(*answer));
+      if (answer.ok()) print_cost(json::parse(*answer), printed);
     }
-    return send_request(runtime, settings, method, target, output.json, report);
+    // The cost may have risen since the estimate.
+    return send_request(runtime, settings, method, target, output.json,
+                        [&](Runtime& same, const AnyAnswer& answer) {
+                          print_cost(answer.value, printed);
+                          return report(same, answer);
+                        });
   });
 }
 

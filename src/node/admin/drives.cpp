@@ -63,8 +63,11 @@ Result<std::vector<std::string>> remove_drive(const DriveAdmin& parts,
                                               const api::ChangeDrive& request) {
   const bool force = request.task == api::ChangeDrive::Task::kForceRemove;
   DRUMLIN_ASSIGN(const drives::DrivePtr drive, parts.data.drives->find(request.drive));
+  const bool gives_up = force || drive->queue == nullptr;
+  const auto unconfirmed =
+      gives_up && !request.dry_run ? parts.replicas.copy_proof().stop_confirming() : nullptr;
   std::vector<std::string> cost;
-  if (force || drive->queue == nullptr) cost = parts.costs.of_giving_up(drive);
+  if (gives_up) cost = parts.costs.of_giving_up(drive);
   if (request.dry_run) return cost;
   if (!force && !cost.empty()) {
     return Status(Code::kFailedPrecondition,

@@ -302,13 +302,11 @@ Result<size_t> ShardRecovery::count_sole_copies(uint32_t shard, NodeId source,
   return lacking.numbers.size();
 }
 
-// A replica with every entry may still lack their bodies.
+// A replica with every entry may still lack their bodies. All shards count, because a lost node may
+// have had strays of any, from a former replica or an adopted drive.
 Result<std::string> ShardRecovery::cost_of_copies(const Plan& plan) {
   const auto count = [this, plan](size_t shard) -> Result<size_t> {
-    const auto is_lost = [&](NodeId node) { return !plan.remaining.contains(node); };
-    if (plan.sources[shard] == NodeId() ||
-        std::ranges::none_of(parts_.registry.get().shards[shard].holders, is_lost))
-      return size_t{0};
+    if (plan.sources[shard] == NodeId()) return size_t{0};
     return count_sole_copies(static_cast<uint32_t>(shard), plan.sources[shard], plan.remaining);
   };
   size_t bodies = 0;
@@ -320,8 +318,8 @@ Result<std::string> ShardRecovery::cost_of_copies(const Plan& plan) {
   if (bodies == 0) return std::string();
   return fmt::format(
       "  - {} large objects or parts, which the remaining nodes have not fetched yet. Keep the "
-      "data "
-      "drives of the lost nodes: `drumlin admin drive add --adopt` can make these readable again\n",
+      "data drives of the lost nodes: `drumlin admin drive add --adopt` can make these readable "
+      "again\n",
       bodies);
 }
 

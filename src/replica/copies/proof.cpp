@@ -156,6 +156,11 @@ Result<CopyAnswers> CopyProof::answer(const AskCopies& request) {
   }
   if (discarded != group.life().states_discarded() || group.core().state_lost())
     return Status(Code::kUnavailable, "the state of the shard was discarded meanwhile");
+  if (stopped_.use_count() > 1) {
+    out.complete = false;
+    std::ranges::replace(out.states, static_cast<uint8_t>(CopyState::kHere),
+                         static_cast<uint8_t>(CopyState::kUnknown));
+  }
   return out;
 }
 

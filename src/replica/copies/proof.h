@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -75,6 +76,9 @@ class CopyProof {
   Result<CopyAnswers> answer(const AskCopies& request);
   // The bodies that this replica's state or log names, and of which it has no copy.
   Result<std::set<uint64_t>> lacking(Group& group);
+  // This node confirms no copy while the result exists. Whoever gives up a drive takes it before
+  // asking others, so that two nodes cannot each rely on the drive that the other gives up.
+  [[nodiscard]] std::shared_ptr<const void> stop_confirming() const { return stopped_; }
 
  private:
   bool is_complete(Group& group, LogIndex index);
@@ -85,6 +89,7 @@ class CopyProof {
   Chunks& chunks_;
   const Repair& repair_;
   const ChunkUpkeep& upkeep_;
+  const std::shared_ptr<const void> stopped_ = std::make_shared<char>();  // only its users count
 };
 
 }  // namespace drumlin::replica

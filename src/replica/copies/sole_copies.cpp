@@ -80,23 +80,32 @@ Result<SoleCopies> find_sole_copies(const drives::DrivePtr& drive, Services& ser
     raft::Nodes others =
         vacant ? services.cluster.placement_of(id).voters : group->core().members().all();
     others.erase(services.options.self);
-    if (others.size() == 1) ++out.paired_shards;
     // This spares the usual case a question about each body.
-    const auto is_complete = [&](NodeId node) {
+    size_t complete = 0;
+    for (const NodeId node : raft::Nodes(others)) {
+      if (complete == 2) break;
       const Result<CopyAnswers> answers = proof.ask(node, request);
-      return answers.ok() && answers->complete;
-    };
-    if (std::ranges::any_of(others, is_complete)) continue;
+      if (answers.ok() && answers->complete) complete += others.erase(node);
+    }
+    if (complete == 2) continue;
     if (vacant) {
-      ++out.other_shards;
+      if (complete == 0) ++out.other_shards;
       continue;
     }
     DRUMLIN_ASSIGN(const Census census, Census::take(services, *group, drive.get()));
     std::vector<uint64_t> bodies;
-    for (const shard::LargeBody& body : census.lacking)
+    std::map<uint64_t, size_t> copies;
+    for (const shard::LargeBody& body : census.lacking) {
       bodies.push_back(body.number);
-    for (const NodeId node : others)
-      bodies = unconfirmed_by(node, proof, request, bodies);
+      copies[body.number] = complete + others.size();
+    }
+    for (const NodeId node : others) {
+      for (const uint64_t body : unconfirmed_by(node, proof, request, bodies))
+        --copies.at(body);
+    }
+    if (std::ranges::any_of(copies, [](const auto& each) { return each.second == 1; }))
+      ++out.paired_shards;
+    std::erase_if(bodies, [&](uint64_t body) { return copies.at(body) > 0; });
     if (bodies.empty()) continue;
     std::set<shard::BodyName> names;
     for (const uint64_t body : bodies)
