@@ -20,6 +20,10 @@ constexpr Duration kCatalogueCopyDelay = 2500ms;
 constexpr Duration kCommitNoteDelay = 500ms;
 constexpr Duration kAlarmLimit = 5s;
 
+uint32_t shard_of_key(std::string_view key, uint32_t shards) {
+  return shard::shard_of(kDisasterBucket, key, std::min(16U, shards), shards);
+}
+
 // The numbers in lists such as "1, 2" or "1,2" after each occurrence of `phrase`.
 std::set<uint32_t> numbers_after(std::string_view text, std::string_view phrase) {
   std::set<uint32_t> out;
@@ -149,20 +153,84 @@ std::set<uint32_t> DisasterDrill::shards_that_lack(DrillClient& client, const Ob
     steps_.require(answer.status == 200 ? answer.body == value : answer.code == "NoSuchKey",
                    fmt::format("GET {} is answered with {} {}, and not with what was written", key,
                                answer.status, answer.code));
-    if (answer.status != 200)
-      out.insert(shard::shard_of(kDisasterBucket, key, std::min(16U, plan_.shards), plan_.shards));
+    if (answer.status != 200) out.insert(shard_of_key(key, plan_.shards));
   }
   return out;
 }
 
+std::set<drives::FileId> DisasterDrill::copies_of(uint32_t shard) const {
+  std::set<drives::FileId> out;
+  for (const uint32_t node : members_) {
+    for (const auto& [body, bytes] : copies_on(cluster_.machine(node), shard))
+      out.insert({shard, body});
+  }
+  return out;
+}
+
+// Writes a large object into a shard that will lose some of its replicas. Returns its files.
+std::set<drives::FileId> DisasterDrill::write_unfetched(DrillClient& client) {
+  const auto is_victim = [this](NodeId id) {
+    return victims_.contains(static_cast<uint32_t>(id.value()));
+  };
+  for (uint32_t number = 0; number < kDisasterObjects; ++number) {
+    const std::string key = fmt::format("unfetched-{}", number);
+    const uint32_t shard = shard_of_key(key, plan_.shards);
+    if (without_copy_.contains(shard) ||
+        std::ranges::none_of(cluster_.replicas_of(shard), is_victim))
+      continue;
+    const std::set<drives::FileId> before = copies_of(shard);
+    unfetched_ = fmt::format("{}/{}", kDisasterBucket, key);
+    client.put(unfetched_, client.random_bytes(plan_.inline_bytes + 1));
+    std::set<drives::FileId> out = copies_of(shard);
+    std::erase_if(out, [&](const drives::FileId& id) { return before.contains(id); });
+    return out;
+  }
+  return {};
+}
+
+// A replica with a current log and without the file is what a slow fetch leaves.
+void DisasterDrill::delete_remaining_copies(const std::set<drives::FileId>& files) {
+  for (const Storage& storage : oracle_.storages()) {
+    if (victims_.contains(storage.node)) continue;
+    for (const StoredFile& file : body_files_on(*storage.disk)) {
+      if (file.partial || !files.contains(file.id)) continue;
+      oracle_.accept_loss(file.id.shard, file.id.body);
+      oracle_.delete_file({storage, file.id});
+      world_.chaos().reached("sim.unfetched_at_disaster");
+    }
+  }
+}
+
+void DisasterDrill::give_up_unfetched(const std::string& accepted) {
+  if (unfetched_.empty()) return;
+  steps_.spawn([this, &accepted](DrillClient& client) {
+    steps_.activity = "waits for new disks";
+    while (std::ranges::any_of(members_, [this](uint32_t node) { return hardware_.is_lost(node); }))
+      client.pause();
+    // A node that has the deleted file open can still read it.
+    steps_.activity = "reads an object whose loss no command has named: " + accepted;
+    while (accepted.find("have not fetched yet") == std::string::npos &&
+           client.ask_s3("GET", unfetched_).status != 200)
+      client.pause();
+    steps_.activity = "deletes the lost object";
+    while (client.ask_s3("DELETE", unfetched_).status != 204)
+      client.pause();
+  });
+}
+
 // New large objects might be coded, and lose more fragments than choose_victims() has allowed.
 void DisasterDrill::lose_disks(DrillClient& client) {
-  objects_ = write(client, "before", cluster_.registry().coding.scheme.data == 0);
+  const bool has_large_ones = cluster_.registry().coding.scheme.data == 0;
+  objects_ = write(client, "before", has_large_ones);
+  std::set<drives::FileId> unfetched;
+  if (has_large_ones && plan_.has_copies_in_files() && world_.stream("unfetched").chance(2, 3))
+    unfetched = write_unfetched(client);
   while (!client.ask_api("POST", "/v1/users", R"({"name": "last-user"})").is_definite())
     client.pause();
   catalogue_ = read_catalogue(client);
   client.sleep_for(kCatalogueCopyDelay);
-  outside(client, [this] {
+  outside(client, [this, unfetched] {
+    delete_remaining_copies(unfetched);
     for (const auto& [node, with_data_drives] : victims_)
       hardware_.lose(node, with_data_drives);
     world_.counters().both("lost_disks");

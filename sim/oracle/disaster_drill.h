@@ -3,6 +3,7 @@
 // prevent such a loss, but must keep all that is left, and name exactly what is not.
 //
 // With Plan::lost_disks, that many nodes lose their system drives, the voters of one shard first.
+// Sometimes the other replicas have not fetched the body of one object by then.
 // With Plan::old_disk, a node of three is off while objects are written. Then the second returns
 // with it, on an earlier copy of its disk, and the third only after these two have gone on.
 //
@@ -10,6 +11,7 @@
 //
 //   - a bucket, user or key is gone, or an object of which a replica was left;
 //   - the accepted cost does not name exactly the shards of which no replica was left;
+//   - the accepted cost does not name the unfetched body, which cannot be read (liveness);
 //   - the third node does not set aside a shard that has lost its writes;
 //   - afterwards the cluster takes no new bucket or object (liveness).
 #pragma once
@@ -39,6 +41,9 @@ class DisasterDrill {
   // Spawns a client that compares what is left. `accepted`: the costs that the operator has
   // accepted. REQUIRES: the cluster is healthy.
   void judge(std::string accepted);
+  // Spawns a client that waits for the new disks, and deletes the object with the unfetched body,
+  // without which the cluster is not healthy. `accepted` is filled meanwhile, and must outlive it.
+  void give_up_unfetched(const std::string& accepted);
   const DrillSteps& steps() const { return steps_; }
 
  private:
@@ -50,6 +55,9 @@ class DisasterDrill {
   Objects write(DrillClient& client, std::string_view prefix, bool large_ones);
   std::set<std::string> read_catalogue(DrillClient& client);
   std::set<uint32_t> shards_that_lack(DrillClient& client, const Objects& objects);
+  std::set<drives::FileId> copies_of(uint32_t shard) const;
+  std::set<drives::FileId> write_unfetched(DrillClient& client);
+  void delete_remaining_copies(const std::set<drives::FileId>& files);
   void lose_disks(DrillClient& client);
   void bring_back_an_old_disk(DrillClient& client);
   void await_alarm(DrillClient& client, uint32_t node, const std::set<uint32_t>& shards);
@@ -66,6 +74,7 @@ class DisasterDrill {
   std::map<uint32_t, bool> victims_;  // true: with its data drives
   std::set<uint32_t> without_copy_;   // shards
   Objects objects_;
+  std::string unfetched_;  // "bucket/key"; empty: there is no such object
   std::set<std::string> catalogue_;
 };
 

@@ -129,7 +129,8 @@ void Supervision::survive_a_disaster() {
   parts_->hides_data = true;
   if (!await(drill.steps())) return;
   parts_->administrator.start();
-  if (!repair([] { return true; })) return;
+  drill.give_up_unfetched(parts_->administrator.accepted_costs());
+  if (!repair([] { return true; }) || !await(drill.steps())) return;
   drill.judge(parts_->administrator.accepted_costs());
   await(drill.steps());
 }

@@ -59,6 +59,14 @@ NodeView Doctor::own_view(const GetView& request) const {
     const replica::CodingReport loss = parts_.replicas.coding_without(request.without);
     out.coding_shards = loss.shards;
     out.unreadable_without = loss.unreadable_bodies;
+    out.lists_unusable = true;
+    for (const uint32_t shard : out.held) {
+      const std::set<uint64_t> bodies = parts_.replicas.repair().unusable_bodies(shard);
+      if (bodies.empty()) continue;
+      UnusableBodies& listed = out.unusable[shard] = {bodies.size()};
+      std::copy_n(bodies.begin(), std::min(bodies.size(), UnusableBodies::kMaxListed),
+                  std::back_inserter(listed.first));
+    }
   }
   if (request.details)
     out.details =

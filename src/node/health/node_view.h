@@ -27,6 +27,14 @@ struct LedShard {
   }
 };
 
+// Of one replica, as replica::Repair::unusable_bodies().
+struct UnusableBodies {
+  static constexpr size_t kMaxListed = 256;
+  uint64_t count = 0;
+  std::vector<uint64_t> first = {};  // in ascending order
+  void fields(auto& a) { a(count, first); }
+};
+
 struct NodeView {
   // An earlier release has no conditions. The rest is derived from what it does report.
   bool earlier_release = false;
@@ -44,6 +52,8 @@ struct NodeView {
   std::string details;  // as details_json(), if they were asked for
   // The shards that it has a replica of. The registry of the node that asks may not know them yet.
   std::vector<uint32_t> held = {};
+  bool lists_unusable = false;  // only for a question about a stop, and not in earlier releases
+  std::map<uint32_t, UnusableBodies> unusable = {};  // by shard
 };
 void fields(Encoder& a, NodeView& view);
 void fields(Decoder& a, NodeView& view);

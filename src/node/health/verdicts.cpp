@@ -51,8 +51,24 @@ bool has_room_for_bodies(const NodeViews& views, NodeId voter) {
   return view != views.end() && !view->second.short_for_bodies;
 }
 
-// Why a voter would not help to commit the next write. Empty: it would.
-std::string_view why_no_help(const NodeViews& views, const LedShard& shard, NodeId voter) {
+// A body that all replicas lack must not prevent a restart. But a voter that has given a body up
+// does not know at once that the other node has found it again, for example on an adopted drive.
+bool lacks_bodies_of(const NodeView& voter, const NodeView& other, uint32_t shard) {
+  if (!other.lists_unusable || !voter.unusable.contains(shard)) return false;
+  if (!other.unusable.contains(shard)) return true;
+  const UnusableBodies& own = voter.unusable.at(shard);
+  const UnusableBodies& theirs = other.unusable.at(shard);
+  const auto is_usable_there = [&](uint64_t body) {
+    const bool is_unlisted =
+        theirs.first.size() == UnusableBodies::kMaxListed && body > theirs.first.back();
+    return !is_unlisted && !std::ranges::binary_search(theirs.first, body);
+  };
+  return own.count > theirs.count || std::ranges::any_of(own.first, is_usable_there);
+}
+
+// Why a voter would not help to serve the shard without the node `stopping`. Empty: it would.
+std::string_view why_no_help(const NodeViews& views, const LedShard& shard, NodeId voter,
+                             NodeId stopping) {
   const auto view = views.find(voter);
   if (view == views.end()) return "does not answer";
   if (view->second.stopping) return "is stopping";
@@ -64,6 +80,8 @@ std::string_view why_no_help(const NodeViews& views, const LedShard& shard, Node
   }
   if (!shard.complete.contains(voter)) return "is not known to have caught up";
   if (view->second.fetches_bodies) return "still fetches large bodies";
+  if (views.contains(stopping) && lacks_bodies_of(view->second, views.at(stopping), shard.number))
+    return "lacks large bodies that this node may have";
   return {};
 }
 
@@ -161,13 +179,13 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
       continue;
     }
     const auto helps = [&](NodeId voter) {
-      return voter != node && why_no_help(views, *shard, voter).empty();
+      return voter != node && why_no_help(views, *shard, voter, node).empty();
     };
     if (shard->members.has_quorum(helps)) continue;
     ++endangered;
     for (const NodeId voter : shard->members.all()) {
       if (voter != node && shard->members.votes(voter) && !helps(voter))
-        causes[why_no_help(views, *shard, voter)].insert(voter);
+        causes[why_no_help(views, *shard, voter, node)].insert(voter);
     }
   }
   if (too_few_voters > 0) {

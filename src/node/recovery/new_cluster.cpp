@@ -5,10 +5,13 @@
 #include <algorithm>
 
 #include "base/search.h"
+#include "drives/file_reader.h"
 #include "kv/rocksdb/damaged_store.h"
 #include "membership/enrollment.h"
 #include "node/identity.h"
+#include "node/recovery/offline_drives.h"
 #include "placement/disks.h"
+#include "replica/chunks/copy_store.h"
 #include "salvage/quarantine.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
@@ -145,9 +148,26 @@ Result<wal::Superblock> read_survivor(Runtime& runtime, const Config& given) {
   return std::move(*block);
 }
 
+// Whether a drive has the file of the copy, or the store has a row of each chunk. Blocks.
+Result<bool> has_copy(const kv::DamagedStore& store, const std::vector<BlockingDisk*>& disks,
+                      uint32_t shard, const shard::LargeBody& body) {
+  const auto has_file = [&](BlockingDisk* disk) {
+    return drives::FileReader::open(*disk, replica::file_of_copy(shard, body.number)).ok();
+  };
+  if (std::ranges::any_of(disks, has_file)) return true;
+  for (uint32_t number = 0; number < body.crcs.size(); ++number) {
+    const bodies::PieceKey first{replica::key_of_chunk({shard, body.number, number}), 0};
+    DRUMLIN_ASSIGN(const auto row, store.get(first.encode()));
+    if (!row || !row->value) return false;
+  }
+  return true;
+}
+
 // Reads the store's files without opening it, which would change them. Blocks. `was_filled`: the
 // disk came to a running cluster, so it has got each of its shards as a snapshot.
-Status count_contents(BlockingDisk& disk, bool was_filled, Survivor& out) {
+Status count_contents(BlockingDisk& disk, std::vector<BlockingDisk*> drives, bool was_filled,
+                      Survivor& out) {
+  drives.push_back(&disk);
   DRUMLIN_ASSIGN(const auto store, kv::DamagedStore::open(disk, salvage::kStoreDirectory));
   const auto value_of = [&](const std::string& key) -> Result<std::string> {
     DRUMLIN_ASSIGN(const auto row, store->get(key));
@@ -164,6 +184,14 @@ Status count_contents(BlockingDisk& disk, bool was_filled, Survivor& out) {
       const auto row = decode_value<shard::BucketRow>(each.value.value_or(""), "row");
       if (row.ok() && row->state != shard::RowState::kTombstone)
         out.objects[each.key.substr(rows.size())] += row->usage.objects;
+      return true;
+    }));
+    const std::string large = keys.large_bodies();
+    DRUMLIN_TRY(store->scan(large, shard::Keys::after_prefix(large), [&](const auto& each) {
+      const auto body = shard::decode_large_body(each.value.value_or(""));
+      if (!body.ok() || body->coded()) return true;
+      const Result<bool> here = has_copy(*store, drives, number, *body);
+      if (!here.ok() || !*here) ++out.lacking_bodies;
       return true;
     }));
     DRUMLIN_ASSIGN(const std::string stored, value_of(keys.stripes()));
@@ -207,8 +235,11 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
     out.others.push_back(node);
   // The counts only inform: a store that cannot be read so may still open.
   const auto files = runtime.disk().list(salvage::kStoreDirectory);
-  if (files.ok() && !files->empty())
-    runtime.offload([&] { count_contents(runtime.disk().blocking(), was_filled, out).ignore(); });
+  if (!files.ok() || files->empty()) return out;
+  DRUMLIN_ASSIGN(const OfflineDrives drives, OfflineDrives::open(runtime, config));
+  out.missing_drives = drives.missing;
+  runtime.offload(
+      [&] { count_contents(runtime.disk().blocking(), drives.disks, was_filled, out).ignore(); });
   return out;
 }
 

@@ -28,6 +28,8 @@ struct Survivor {
   // What its key-value store has, without the entries that are only in the log.
   std::map<std::string, uint64_t> objects;  // by bucket
   uint64_t unreadable_bodies = 0;           // coded ones with too few fragments on this node
+  uint64_t lacking_bodies = 0;              // other large ones, of which it has no copy
+  std::vector<std::string> missing_drives;  // which may have these copies
   // The log may have lost its end: storage.sync was not "always", and the node did not shut down
   // cleanly.
   bool end_may_be_lost = false;

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "drives/drive_set.h"
 #include "membership/enrollment.h"
 #include "node/identity.h"
+#include "node/recovery/offline_drives.h"
 #include "node/secrets/record.h"
 #include "node/storage.h"
 #include "runtime/read_file.h"
@@ -44,7 +44,8 @@ class Salvage {
     }
     report("reading the metadata of this node");
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
-    DRUMLIN_ASSIGN(own.drives, open_drives());
+    DRUMLIN_ASSIGN(drives_, OfflineDrives::open(runtime_, config_));
+    own.drives = drives_.disks;
     directories.insert(directories.begin(), std::move(own));
     if (!options_.dry_run) DRUMLIN_TRY(runtime_.offload([&] { return inherit_losses(); }));
     report("reading the logs");
@@ -72,9 +73,9 @@ class Salvage {
       DRUMLIN_TRY(restore(*restorer, shards).status());
     }
     std::ranges::sort(reports_, {}, &salvage::ShardReport::shard);
-    if (options_.dry_run) return Salvaged{std::move(reports_), {}, missing_drives_};
+    if (options_.dry_run) return Salvaged{std::move(reports_), {}, drives_.missing};
     DRUMLIN_TRY(finish(table));
-    return Salvaged{std::move(reports_), storage_.quarantine->losses_file(), missing_drives_};
+    return Salvaged{std::move(reports_), storage_.quarantine->losses_file(), drives_.missing};
   }
 
  private:
@@ -126,32 +127,6 @@ class Salvage {
     return {};
   }
 
-  // Notes those of the table that are missing: an empty mount point can be opened too.
-  Result<std::vector<BlockingDisk*>> open_drives() {
-    std::set<std::string> paths(config_.drives.begin(), config_.drives.end());
-    const auto table = runtime_.offload(
-        [&] { return drives::read_small_file(runtime_.disk().blocking(), drives::kTableFile); });
-    const auto rows = table.ok() ? drives::decode_table(*table) : table.status();
-    auto missing = rows.ok() ? *rows : std::vector<drives::TableRow>();
-    for (const drives::TableRow& row : missing)
-      paths.insert(row.path);
-    std::vector<BlockingDisk*> out;
-    for (const std::string& path : paths) {
-      DRUMLIN_ASSIGN(const std::shared_ptr<Drive> drive, runtime_.disk().drive(path));
-      Status mounted;
-      drive->run([&] { mounted = drive->mount().status(); });
-      if (!mounted.ok()) continue;
-      out.push_back(&drives_.emplace_back(drive)->disk());
-      Result<std::string> text = Status(Code::kCancelled);
-      drive->run([&] { text = drives::read_small_file(drive->disk(), drives::kLabelFile); });
-      const auto label = text.ok() ? drives::Label::decode(*text) : text.status();
-      std::erase_if(missing, [&](const auto& row) { return label.ok() && label->id == row.id; });
-    }
-    for (const drives::TableRow& row : missing)
-      missing_drives_.push_back(row.path);
-    return out;
-  }
-
   // Returns the shards that need a search of all files.
   Result<std::vector<uint32_t>> restore(salvage::Restorer& restorer,
                                         const std::vector<uint32_t>& shards) {
@@ -184,8 +159,7 @@ class Salvage {
   std::vector<rpc::ClusterId> cluster_ids_;
   Cancellation& stop_;
   observe::Metrics unused_metrics_;
-  std::vector<std::shared_ptr<Drive>> drives_;
-  std::vector<std::string> missing_drives_;
+  OfflineDrives drives_;
   Storage storage_;  // empty in a dry run
   std::unique_ptr<wal::SuperblockStore> superblock_;
   std::vector<salvage::ShardReport> reports_;

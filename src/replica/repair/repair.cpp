@@ -395,6 +395,18 @@ void Repair::attempt(const MissingBodies::Body& body) {
   chunks_.used(shard, number);
 }
 
+std::set<uint64_t> Repair::unusable_bodies(uint32_t shard) const {
+  std::set<uint64_t> out;
+  for (const State state :
+       {State::kWanted, State::kOverdue, State::kDeferred, State::kAway, State::kLost})
+    out.insert(missing_.in_state(shard, state).begin(), missing_.in_state(shard, state).end());
+  const std::string chunks = bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks);
+  for (auto each = given_up_pieces_.lower_bound(chunks);
+       each != given_up_pieces_.end() && each->first.starts_with(chunks); ++each)
+    out.insert(bodies::PieceKey::decode(each->first)->body.index);
+  return out;
+}
+
 // --- Damaged pieces
 
 bool Repair::is_damaged(const drives::FileId& id) const {

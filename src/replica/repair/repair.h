@@ -69,6 +69,9 @@ class Repair {
     return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty();
   }
 
+  // The large bodies of the shard that are missing or damaged here, without arriving ones.
+  std::set<uint64_t> unusable_bodies(uint32_t shard) const;
+
   // --- Damaged pieces
 
   // Damage was found in the file of this copy. Does not yield.

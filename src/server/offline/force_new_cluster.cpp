@@ -38,7 +38,13 @@ void say_what_may_be_missing(const node::Survivor& found) {
     fmt::print("  - EVERYTHING of {} shards: {}\n", found.unfilled.size(), list(found.unfilled));
   }
   fmt::print(
-      "  - large objects that it had not fetched yet: `drumlin admin verify` will name them\n");
+      "  - large objects or parts that it had not fetched yet: {} of those in its store, and any "
+      "at "
+      "the end of its log. `drumlin admin verify` will name them\n",
+      found.lacking_bodies);
+  if (!found.missing_drives.empty())
+    fmt::print("  - what is on these data drives, which are not mounted: {}\n",
+               list(found.missing_drives));
   fmt::print(
       "  - writes that the others (nodes {}) had acknowledged and that had not reached this node: "
       "those of the last moments before they were lost, or all since this node last ran with "

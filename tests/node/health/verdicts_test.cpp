@@ -144,6 +144,41 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
   }
 }
 
+TEST(CanStop, NotWhileTheNodeMayHaveABodyThatTheOthersHaveGivenUp) {
+  const auto numbers = [](uint64_t from, uint64_t count) {
+    UnusableBodies out{count};
+    for (uint64_t i = 0; i < std::min<uint64_t>(count, UnusableBodies::kMaxListed); ++i)
+      out.first.push_back(from + i);
+    return out;
+  };
+  const struct {
+    UnusableBodies of_others;
+    UnusableBodies of_node;
+    bool can_stop = false;
+  } cases[] = {
+      {numbers(5, 2), numbers(5, 2), true},      {numbers(5, 2), numbers(4, 3), true},
+      {numbers(5, 2), numbers(0, 0), false},     {numbers(5, 2), numbers(5, 1), false},
+      {numbers(5, 2), numbers(6, 9), false},     {numbers(5, 2), numbers(1, 5), false},
+      {numbers(0, 0), numbers(5, 2), true},      {numbers(5, 900), numbers(1, 904), true},
+      {numbers(5, 900), numbers(5, 899), false}, {numbers(5, 900), numbers(6, 900), false},
+  };
+  for (const auto& each : cases) {
+    WellCluster cluster(3);
+    for (uint64_t node = 1; node <= 3; ++node) {
+      const UnusableBodies& bodies = node == 2 ? each.of_node : each.of_others;
+      cluster.view(node).lists_unusable = true;
+      if (bodies.count > 0) cluster.view(node).unusable[1] = bodies;
+    }
+    const auto can_stop = [&] {
+      return judge_stop(cluster.registry, cluster.views, NodeId(2)).obstacles.empty();
+    };
+    EXPECT_EQ(can_stop(), each.can_stop) << &each - cases;
+    // An earlier release cannot say what it lacks, and must be able to stop for its upgrade.
+    cluster.view(2).lists_unusable = false;
+    EXPECT_TRUE(can_stop());
+  }
+}
+
 TEST(CanStop, WaitingDoesNotHelpWithOneOrTwoVoters) {
   for (const uint64_t nodes : {1U, 2U}) {
     WellCluster cluster(nodes);
