@@ -88,7 +88,7 @@ bool History::told_before(uint32_t shard, LogIndex index, const shard::Command& 
   const shard::RequestDigest request = shard::request_of(command.payload);
   if (!request) return false;
   const auto known = told_.find({shard, request});
-  if (known == told_.end() || now - known->second.log_time > shard::Outcomes::kKeep) {
+  if (known == told_.end() || now - known->second.log_time > shard::kOutcomeLifetime) {
     const bool uploads = holds_alternative<shard::CompleteUpload>(command.payload);
     // A transaction has its answer when its anchor has decided under the client's name.
     const bool transacts = holds_alternative<shard::Prepare>(command.payload) ||
@@ -154,7 +154,7 @@ bool History::remembers(uint32_t shard, Window window) const {
   };
   if (times.empty()) return true;
   const WallTime from = std::max(at(window.low), times.begin()->second.instant);
-  return at(window.high) - from <= shard::Outcomes::kKeep;
+  return at(window.high) - from <= shard::kOutcomeLifetime;
 }
 
 // The same until the last repetition of the request, which a jump of all clocks can make too late.

@@ -273,6 +273,7 @@ class History {
   std::vector<Seen> seen_;
   std::vector<RefusedBucket> refused_buckets_;
   uint64_t buckets_per_user_;
+  bool counts_internal_ = true;                          // namespaces, in that limit
   std::map<std::string, uint64_t, std::less<>> owners_;  // of the existing buckets, in any state
   std::map<uint64_t, uint64_t> owned_;                   // number of buckets by owner
   std::map<std::string, std::vector<LogIndex>, std::less<>> full_;  // refused creations, by bucket

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "shard/buckets/namespaces.h"
 #include "shard/placement.h"
 #include "shard/recovery/own_key.h"
 #include "sim/check/history.h"
@@ -15,6 +16,8 @@ void History::refused_bucket(const Start& start, std::string_view bucket) {
 
 // Counts the creations and removals of records, independent of the shard's own count.
 void History::note_owner(LogIndex index, const shard::Command& command, const shard::Reply& reply) {
+  if (const auto* raise = get_if<shard::RaiseLevel>(&command.payload))
+    counts_internal_ = counts_internal_ && raise->level < shard::kUncountedInternals;
   if (const auto* finish = get_if<shard::FinishRemove>(&command.payload)) {
     const auto gone = owners_.find(finish->name);
     if (reply.code != Code::kOk || gone == owners_.end()) return;
@@ -24,7 +27,12 @@ void History::note_owner(LogIndex index, const shard::Command& command, const sh
   }
   const auto* create = get_if<shard::CreateBucket>(&command.payload);
   if (create == nullptr) return;
-  const uint64_t has = owned_[create->owner];
+  const auto is_uncounted = [&](const auto& each) {
+    return !counts_internal_ && shard::is_internal(each.first) && each.second == create->owner;
+  };
+  const uint64_t has =
+      owned_[create->owner] - static_cast<uint64_t>(std::ranges::count_if(owners_, is_uncounted));
+  const bool is_unlimited = !counts_internal_ && shard::is_internal(create->name);
   const bool born =
       reply.code == Code::kOk && reply.bucket && reply.bucket->incarnation == index.value();
   const bool full = reply.code == Code::kTooLarge;
@@ -32,7 +40,7 @@ void History::note_owner(LogIndex index, const shard::Command& command, const sh
   // Nodes create this bucket again if a salvage has lost its record. It is counted already.
   if (born && create->name == shard::kOwnKeyBucket && owners_.contains(create->name)) return;
   verdict_.evaluated("quota");
-  if (born != (has < buckets_per_user_)) {
+  if (born != (is_unlimited || has < buckets_per_user_)) {
     verdict_.safety("quota", fmt::format("index {} of the catalogue: {} was {} an owner of {} "
                                          "buckets, who may have {}",
                                          index.value(), create->name, born ? "made for" : "refused",

@@ -30,6 +30,19 @@ std::string Keys::outcome(uint64_t index) const {
   return numbered(0x04, index);
 }
 
+std::string Keys::outcome_age(uint64_t index) const {
+  std::string out = outcomes().append({'\xff', '\x01'});
+  Writer(out).u64_be(index);
+  return out;
+}
+
+std::string Keys::outcome_reply(RequestDigest request) const {
+  std::string out = outcomes().append({'\xff', '\x02'});
+  Writer(out).u64_be(request.high);
+  Writer(out).u64_be(request.low);
+  return out;
+}
+
 std::string Keys::numbered(uint8_t c, uint64_t number) const {
   std::string out = with_class(c);
   Writer(out).u64_be(number);

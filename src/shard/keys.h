@@ -5,6 +5,7 @@
 //     0x02 remote       RemoteRow u8 | the rest        see replication/types.h and tiers/types.h
 //     0x03 reply        node u64be | slot u32be        what the session was told, and its progress
 //     0x04 outcome      index u64be                    what a client's own request id was told
+//                       or 0xff | kind u8 | the rest   the same, from level 27 (outcomes.cpp)
 //     0x05 level        -                              name of the feature level, above level 0
 //     0x06 prepared     anchor u32be | node, boot, number u64be     a transaction (shard/txn/types.h)
 //     0x07 decided      the same
@@ -81,6 +82,9 @@ class Keys {
   std::string outcomes() const { return with_class(0x04); }
   std::string level() const { return with_class(0x05); }
   std::string outcome(uint64_t index) const;
+  std::string outcome_totals() const { return outcomes().append({'\xff', '\x00'}); }
+  std::string outcome_age(uint64_t index) const;
+  std::string outcome_reply(RequestDigest request) const;
   std::string all_prepared() const { return with_class(0x06); }
   std::string prepared(const txn::TransactionId& id) const { return of(0x06, id); }
   std::string all_decided() const { return with_class(0x07); }

@@ -9,7 +9,7 @@
 #include "base/status.h"
 #include "kv/api/kv.h"
 #include "shard/buckets/bucket_rows.h"
-#include "shard/deduplication/outcomes.h"
+#include "shard/deduplication/older_levels/outcomes_in_memory.h"
 #include "shard/keys.h"
 #include "shard/query.h"
 #include "shard/query_bodies.h"

@@ -167,6 +167,11 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   state.rows += outcomes_.purge(state.time.instant, keys_, batch);
   const RequestDigest request = request_of(command.payload);
   if (auto known = outcomes_.answered(request, state.time.instant)) return std::move(*known);
+  const bool on_disk = state.level >= kOutcomesOnDisk;
+  if (on_disk && request) {
+    DRUMLIN_ASSIGN(auto known, find_outcome(c.rows, keys_, request, state.time.instant));
+    if (known) return std::move(*known);
+  }
   if (!role_admits(state.site, state.level, command.payload))
     return encode(Reply{.code = Code::kReadOnly, .message = {}, .bucket = {}});
   const bool obeys = obeys_locks(command.payload, state.level);
@@ -184,13 +189,16 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   DRUMLIN_TRY(record_events(c));
   DRUMLIN_TRY(index_changes(c));
   DRUMLIN_TRY(record_for_site(c));
+  std::string encoded = encode(reply);
+  const uint64_t index = state.applied.value();
+  if (on_disk) DRUMLIN_TRY(purge_outcomes(c.rows, keys_, index, state.time.instant));
+  const bool is_kept = request && is_outcome(command.payload, reply);
+  if (is_kept && on_disk)
+    DRUMLIN_TRY(record_outcome(c.rows, keys_, request, index, state.time.instant, encoded));
   DRUMLIN_ASSIGN(const uint64_t added, c.rows.flush(batch));
   state.rows += added;
-  std::string encoded = encode(reply);
-  if (is_outcome(command.payload, reply)) {
-    state.rows +=
-        outcomes_.record(request, encoded, state.applied.value(), state.time.instant, keys_, batch);
-  }
+  if (is_kept && !on_disk)
+    state.rows += outcomes_.record(request, encoded, index, state.time.instant, keys_, batch);
   return encoded;
 }
 

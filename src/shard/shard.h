@@ -43,7 +43,7 @@
 #include "shard/buckets/bucket_rows.h"
 #include "shard/command.h"
 #include "shard/context.h"
-#include "shard/deduplication/outcomes.h"
+#include "shard/deduplication/older_levels/outcomes_in_memory.h"
 #include "shard/deduplication/sessions.h"
 #include "shard/features.h"
 #include "shard/keys.h"

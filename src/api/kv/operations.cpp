@@ -542,7 +542,7 @@ Result<Response> find_transaction(const KvCall& call) {
     return call.refuse(404, "UnknownTransaction",
                        "no transaction \"" + *name +
                            "\" is known: there was none, or its result is forgotten. Results are "
-                           "kept for 15 minutes, and less on a busy shard");
+                           "kept for 15 minutes, up to a million in a shard");
   }
   if (found->state == State::kPending) return json_response({{"state", "pending"}});
   const store::Transacted& done = found->transacted;

@@ -2,10 +2,26 @@
 // (apply_rows.cpp). A command that arrives late, twice, or from a second driver has no effect.
 #include "shard/apply.h"
 #include "shard/buckets/kept_quotas.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/codec.h"
 
 namespace drumlin::shard {
 namespace {
+
+// The cluster's own namespaces belong to root, and are in its count, but not in its limit.
+Result<bool> fits_limit(Context& c, const CreateBucket& create, uint64_t owned) {
+  if (owned < create.most || c.state.level < kUncountedInternals) return owned < create.most;
+  if (is_internal(create.name)) return true;
+  const std::string internal = c.keys.record(kInternalMark);
+  const auto cursor = c.rows.cursor(internal, Keys::after_prefix(internal));
+  for (; cursor->valid() && owned > 0; cursor->next()) {
+    DRUMLIN_ASSIGN(const BucketRecord record,
+                   decode_value<BucketRecord>(cursor->value(), "bucket"));
+    if (record.owner == create.owner) --owned;
+  }
+  DRUMLIN_TRY(cursor->status());
+  return owned < create.most;
+}
 
 // Backups are counted separately, so that one user's consumer groups cannot block backups.
 bool exceeds_declaration_limits(const BucketRecord& bucket) {
@@ -92,7 +108,8 @@ Result<Reply> apply(Context& c, const CreateBucket& create) {
   }
   if (create.partitions == 0) return with(Code::kInvalidArgument);
   DRUMLIN_ASSIGN(const BucketCount count, read_count(c, create.owner));
-  if (count.buckets >= create.most) {
+  DRUMLIN_ASSIGN(const bool fits, fits_limit(c, create, count.buckets));
+  if (!fits) {
     probe(c.probes, "shard.too_many_buckets");
     return with(Code::kTooLarge);
   }

@@ -20,8 +20,9 @@ inline bool is_namespace(std::string_view bucket) {
 }
 
 // Namespaces that the cluster uses itself. No client can create them, and lists leave them out.
+inline constexpr std::string_view kInternalMark = "~.";
 inline bool is_internal(std::string_view bucket) {
-  return bucket.starts_with("~.");
+  return bucket.starts_with(kInternalMark);
 }
 
 // The name of the bucket that stores a namespace.

@@ -1,110 +1,85 @@
 #include "shard/deduplication/outcomes.h"
 
 #include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "base/codec.h"
-#include "shard/codec.h"
-#include "shard/state_hash.h"
+#include "base/format/archive.h"
 
 namespace drumlin::shard {
+namespace {
 
-void Outcomes::remember(uint64_t index, Outcome outcome) {
-  by_request_[outcome.request] = index;
-  by_index_[index] = std::move(outcome);
+constexpr uint64_t kEntriesPerPurge = 16;
+// More than those entries can add, but an idle hour must not make a batch of thousands.
+constexpr size_t kMaxExpiredPerPurge = 4 * kEntriesPerPurge;
+constexpr uint64_t kBytesBesidesReply = 128;
+
+struct OutcomeReply {
+  uint64_t index = 0;
+  WallTime time{};
+  std::string reply;
+  void fields(auto& a) { a(index, time, reply); }
+};
+struct OutcomeAge {
+  RequestDigest request;
+  WallTime time{};
+  uint64_t bytes = 0;
+  void fields(auto& a) { a(request.high, request.low, time, bytes); }
+};
+struct OutcomeTotals {
+  uint64_t bytes = 0;
+  uint64_t purged_below = 0;  // an index; a purge then need not step over the deleted rows
+  void fields(auto& a) { a(bytes, purged_below); }
+};
+
+template <typename Row>
+Result<Row> read_outcome_row(const kv::View& view, const std::string& key) {
+  DRUMLIN_ASSIGN(const auto value, view.get(key));
+  return value ? decode_value<Row>(*value, "outcome") : Row();
 }
 
-Status Outcomes::load(const kv::View& view, const Keys& keys) {
-  by_index_.clear();
-  by_request_.clear();
-  const std::string prefix = keys.outcomes();
-  const auto cursor = view.cursor(prefix, Keys::after_prefix(prefix));
-  for (; cursor->valid(); cursor->next()) {
-    Reader key(cursor->key().substr(prefix.size()));
-    Reader value(cursor->value());
-    const uint64_t index = key.u64_be();
-    const uint8_t version = value.u8();
-    Outcome outcome;
-    outcome.time = WallTime(Duration(value.i64()));
-    outcome.request.high = value.u64();
-    outcome.request.low = value.u64();
-    outcome.reply = value.bytes();
-    outcome.hash = row_hash(cursor->key(), cursor->value());
-    if (!key.done() || !value.done() || version != kFormatVersion) {
-      return {Code::kCorrupt, "malformed outcome"};
-    }
-    remember(index, std::move(outcome));
+}  // namespace
+
+Result<std::optional<std::string>> find_outcome(const kv::View& view, const Keys& keys,
+                                                RequestDigest request, WallTime now) {
+  DRUMLIN_ASSIGN(auto known, read_outcome_row<OutcomeReply>(view, keys.outcome_reply(request)));
+  if (known.index == 0 || now - known.time > kOutcomeLifetime) return std::optional<std::string>();
+  return std::optional(std::move(known.reply));
+}
+
+Status record_outcome(Overlay& rows, const Keys& keys, RequestDigest request, uint64_t index,
+                      WallTime now, std::string reply) {
+  DRUMLIN_ASSIGN(auto totals, read_outcome_row<OutcomeTotals>(rows, keys.outcome_totals()));
+  const OutcomeAge age{request, now, reply.size() + kBytesBesidesReply};
+  totals.bytes += age.bytes;
+  rows.put(keys.outcome_totals(), encode_value(totals));
+  rows.insert(keys.outcome_age(index), encode_value(age));
+  rows.put(keys.outcome_reply(request), encode_value(OutcomeReply{index, now, std::move(reply)}));
+  return {};
+}
+
+Status purge_outcomes(Overlay& rows, const Keys& keys, uint64_t index, WallTime now,
+                      uint64_t max_bytes) {
+  if (index % kEntriesPerPurge != 0) return {};
+  DRUMLIN_ASSIGN(auto totals, read_outcome_row<OutcomeTotals>(rows, keys.outcome_totals()));
+  if (totals.bytes == 0) return {};
+  const auto cursor =
+      rows.below().cursor(keys.outcome_age(totals.purged_below), keys.outcome_age(index));
+  size_t removed = 0;
+  for (; cursor->valid(); cursor->next(), ++removed) {
+    DRUMLIN_ASSIGN(const auto age, decode_value<OutcomeAge>(cursor->value(), "outcome"));
+    const bool expires = now - age.time > kOutcomeLifetime && removed < kMaxExpiredPerPurge;
+    if (!expires && totals.bytes <= max_bytes) break;
+    const uint64_t recorded = Reader(cursor->key().substr(cursor->key().size() - 8)).u64_be();
+    // The id may have been used again since its outcome expired.
+    const std::string key = keys.outcome_reply(age.request);
+    DRUMLIN_ASSIGN(const auto known, read_outcome_row<OutcomeReply>(rows, key));
+    if (known.index == recorded) rows.remove(key);
+    rows.remove(cursor->key(), cursor->value());
+    totals = {totals.bytes - std::min(totals.bytes, age.bytes), recorded + 1};
   }
-  return cursor->status();
-}
-
-std::optional<std::string> Outcomes::answered(RequestDigest request, WallTime log_time) const {
-  if (!request) return std::nullopt;
-  const auto known = by_request_.find(request);
-  if (known == by_request_.end()) return std::nullopt;
-  const Outcome& outcome = by_index_.at(known->second);
-  if (log_time - outcome.time > kKeep) return std::nullopt;
-  return outcome.reply;
-}
-
-uint64_t Outcomes::purge(WallTime log_time, const Keys& keys, kv::Batch& batch) {
-  DRUMLIN_CHECK(!staged_ && staged_removals_.empty(), "purge() comes first, and once");
-  uint64_t added = 0;
-  for (const auto& [index, outcome] : by_index_) {
-    if (log_time - outcome.time <= kKeep || staged_removals_.size() == kPurge) break;
-    staged_removals_.push_back(index);
-    batch.remove(keys.outcome(index));
-    added -= outcome.hash;
-  }
-  return added;
-}
-
-uint64_t Outcomes::record(RequestDigest request, const std::string& reply, uint64_t index,
-                          WallTime log_time, const Keys& keys, kv::Batch& batch) {
-  if (!request) return 0;
-  DRUMLIN_CHECK(!staged_, "one outcome for each entry");
-  DRUMLIN_CHECK(!answered(request, log_time), "a request was executed twice");
-  uint64_t added = 0;
-  // One comes, so one goes at most: the table is never above its bound.
-  if (by_index_.size() >= kMax && staged_removals_.empty()) {
-    const auto& [oldest, outcome] = *by_index_.begin();
-    staged_removals_.push_back(oldest);
-    batch.remove(keys.outcome(oldest));
-    added -= outcome.hash;
-  }
-  std::string value;
-  Writer writer(value);
-  writer.u8(kFormatVersion);
-  writer.i64(unix_nanos(log_time));
-  writer.u64(request.high);
-  writer.u64(request.low);
-  writer.bytes(reply);
-  const std::string key = keys.outcome(index);
-  const uint64_t hash = row_hash(key, value);
-  batch.put(key, std::move(value));
-  staged_.emplace(index, Outcome{request, log_time, reply, hash});
-  return added + hash;
-}
-
-void Outcomes::commit() {
-  const size_t bound = std::max(by_index_.size(), kMax);  // load() accepts more than kMax
-  for (const uint64_t index : staged_removals_) {
-    const auto old = by_index_.find(index);
-    DRUMLIN_CHECK(old != by_index_.end(), "outcome ", index, " is removed twice");
-    // The request may have been recorded again under a later index.
-    const auto request = by_request_.find(old->second.request);
-    if (request != by_request_.end() && request->second == index) by_request_.erase(request);
-    by_index_.erase(old);
-  }
-  if (staged_) remember(staged_->first, std::move(staged_->second));
-  DRUMLIN_CHECK_LE(by_index_.size(), bound);
-  discard();
-}
-
-void Outcomes::discard() {
-  staged_removals_.clear();
-  staged_.reset();
+  DRUMLIN_TRY(cursor->status());
+  if (removed > 0) rows.put(keys.outcome_totals(), encode_value(totals));
+  return {};
 }
 
 }  // namespace drumlin::shard

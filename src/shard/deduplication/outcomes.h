@@ -1,63 +1,37 @@
-// Outcomes: what the writes that carry a client's own id were told, so that a retry of the client
-// gets its first answer and not a second try. Sessions do that for a node's attempts; this does it
-// for a client's, over any node and any restart. Part of the replicated state.
+// Outcomes: what the writes that carry a client's own id were told, so that a retry gets its first
+// answer and is not applied again. Sessions do that for a node's attempts; this does it for a
+// client's, over any node and any restart. They are rows, and take no memory.
 //
-// Kept for kKeep of log time, and no more than kMax of them in a shard: beyond it the oldest goes.
-// Both are decided when an entry is applied, by the log alone. One takes about 200 bytes of memory.
+// All functions block for the disk, unless the view refuses to. kCorrupt, kIo, kWouldBlock.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "base/status.h"
 #include "base/time.h"
 #include "kv/api/kv.h"
 #include "shard/keys.h"
+#include "shard/overlay.h"
 #include "shard/types.h"
 
 namespace drumlin::shard {
 
-class Outcomes {
- public:
-  static constexpr Duration kKeep = 15min;
-  static constexpr size_t kMax = 4096;
-  // Of what is too old, removed with one entry: an idle hour must not make a batch of thousands.
-  static constexpr size_t kPurge = 16;
+// All replicas must use the same values. The limit of bytes is for a shard, and has room for about
+// a million usual replies. Without it, a client could fill the disk regardless of its quota.
+inline constexpr Duration kOutcomeLifetime = 15min;
+inline constexpr uint64_t kMaxOutcomeBytes = 256U << 20U;
 
-  Status load(const kv::View& view, const Keys& keys);
-
-  // The reply to an earlier try of the request, unless it is too old.
-  std::optional<std::string> answered(RequestDigest request, WallTime log_time) const;
-
-  // purge(), then record() if there is an outcome, once each for an entry. They go to `batch` now,
-  // and to memory at commit(). A request without an id is not recorded. Both return what they add
-  // to the sum of all rows' hashes (state_hash.h).
-  uint64_t purge(WallTime log_time, const Keys& keys, kv::Batch& batch);
-  uint64_t record(RequestDigest request, const std::string& reply, uint64_t index,
-                  WallTime log_time, const Keys& keys, kv::Batch& batch);
-  void commit();
-  void discard();
-
-  size_t size() const { return by_index_.size(); }
-  bool operator==(const Outcomes&) const = default;
-
- private:
-  struct Outcome {
-    RequestDigest request;
-    WallTime time{};
-    std::string reply;
-    uint64_t hash = 0;  // of its row
-    bool operator==(const Outcome&) const = default;
-  };
-  void remember(uint64_t index, Outcome outcome);
-
-  std::map<uint64_t, Outcome> by_index_;  // log time does not fall: also by age
-  std::map<RequestDigest, uint64_t> by_request_;
-  std::vector<uint64_t> staged_removals_;
-  std::optional<std::pair<uint64_t, Outcome>> staged_;
-};
+// The reply to an earlier try of the request, unless it is too old.
+Result<std::optional<std::string>> find_outcome(const kv::View& view, const Keys& keys,
+                                                RequestDigest request, WallTime now);
+// `index`: of the entry. REQUIRES: the request has an id, and find_outcome() has not found it.
+Status record_outcome(Overlay& rows, const Keys& keys, RequestDigest request, uint64_t index,
+                      WallTime now, std::string reply);
+// Removes some outcomes that are too old, and the oldest ones beyond `max_bytes`. Call it for each
+// entry; it acts only at every 16th index, so that other writes seldom pay for it.
+Status purge_outcomes(Overlay& rows, const Keys& keys, uint64_t index, WallTime now,
+                      uint64_t max_bytes = kMaxOutcomeBytes);
 
 }  // namespace drumlin::shard

@@ -204,7 +204,10 @@ Result<std::string> answer(const Source& from, const GetObjects& get) {
 Result<std::string> answer(const Source& from, const GetOutcome& get) {
   GetOutcomeReply out;
   const Claim name{lock_name(get.request), false, false};
-  if (const auto known = from.outcomes.answered(get.request, from.state.time.instant)) {
+  const WallTime now = from.state.time.instant;
+  DRUMLIN_ASSIGN(auto known, find_outcome(from.view, from.keys, get.request, now));
+  if (!known) known = from.outcomes.answered(get.request, now);
+  if (known) {
     out.state = GetOutcomeReply::State::kAnswered;
     out.reply = *known;
   } else if (from.locks.refuse(name)) {

@@ -51,6 +51,18 @@ TEST_F(BucketCountTest, OneMoreThanAllowedIsRefused) {
   EXPECT_EQ(count(kRootUser), 3u);
 }
 
+TEST_F(BucketCountTest, TheClustersOwnNamespacesAreOutsideTheLimit) {
+  EXPECT_EQ(create("~.earlier", kRootUser, 1), Code::kOk);
+  EXPECT_EQ(create("a", kRootUser, 1), Code::kTooLarge);
+  r.run(RaiseLevel{kUncountedInternals, std::string(kFeatures.at(kUncountedInternals))});
+  EXPECT_EQ(create("a", kRootUser, 1), Code::kOk);
+  EXPECT_EQ(create("~.keys", kRootUser, 1), Code::kOk);
+  EXPECT_EQ(create("b", kRootUser, 1), Code::kTooLarge);
+  const uint64_t alice = make_user("alice");
+  EXPECT_EQ(create("b", alice, 1), Code::kOk);
+  EXPECT_EQ(create("c", alice, 1), Code::kTooLarge);
+}
+
 TEST_F(BucketCountTest, WhatIsThereIsNoNewOne) {
   EXPECT_EQ(create("a", kRootUser, 1), Code::kOk);
   EXPECT_EQ(create("a", kRootUser, 1), Code::kOk) << "joins what is being made";

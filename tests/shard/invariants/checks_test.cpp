@@ -57,13 +57,20 @@ struct ChecksTest : testing::Test {
   const Keys keys{kShard, 1};
 };
 
+TEST(ChecksOfOlderLevels, MemoryIsComparedWithTheRowsOfOutcomes) {
+  Replica r;
+  r.run(row());
+  r.run(PutIf{put("a", "1"), {}, {1, 2}});
+  ASSERT_EQ(r.kv.state().erase(Keys(kShard, 1).outcome(2)), 1U);
+  EXPECT_PRED_FORMAT2(IsSubstring, "outcomes", r.shard.compare_with_rows(r.kv).value());
+}
+
 TEST_F(ChecksTest, MemoryIsComparedWithEachKindOfRow) {
   run(PutIf{put("a", "1"), {}, {1, 2}}, {1, 1, 1, 0});
   prepare(1, Operation::Kind::kPut);
   const auto lacking = [&](const std::string& rows) { return without(rows, &ChecksTest::memory); };
   EXPECT_PRED_FORMAT2(IsSubstring, "counters", lacking(keys.meta()));
   EXPECT_PRED_FORMAT2(IsSubstring, "sessions", lacking(keys.replies()));
-  EXPECT_PRED_FORMAT2(IsSubstring, "outcomes", lacking(keys.outcomes()));
   EXPECT_PRED_FORMAT2(IsSubstring, "locks", lacking(keys.all_prepared()));
   EXPECT_PRED_FORMAT2(IsSubstring, "bucket b", lacking(keys.row("b")));
   r.kv.state()[keys.event(kIncarnation, r.shard.applied().value(), 0)] = "";
