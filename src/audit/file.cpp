@@ -44,6 +44,13 @@ Result<File::Extent> read_head(BlockingDisk& data) {
   return encode_head(out) == text ? out : File::Extent();
 }
 
+bool head_names_path(BlockingDisk& data, const std::string& path) {
+  const auto file = data.open(kHeadFile, OpenMode::kRead);
+  if (!file.ok()) return false;
+  const auto line = read_range(**file, encode_head({}).size(), path.size() + 1);
+  return line.ok() && *line == path + "\n";
+}
+
 // The offset after the last line break.
 Result<uint64_t> end_of_lines(BlockingFile& file, uint64_t size) {
   while (size > 0) {
@@ -82,8 +89,10 @@ Result<uint64_t> File::recover() {
   const uint64_t from = end - std::min<uint64_t>(end, kLineEndBytes);
   DRUMLIN_ASSIGN(const std::string tail, read_range(*file, from, end == 0 ? 0 : end - 1 - from));
   const auto last = position_in(tail);
-  // A power cut can leave any bytes in the place of the node's very first line. They stay.
-  const bool is_new = extent_.first == 1 && !extent_.has_lines();
+  // A power cut can leave any bytes in the place of a new file's first line. They stay. But the
+  // setting may have been changed to another program's file since the last rotation.
+  const bool is_new = extent_.first != 0 && !extent_.has_lines() &&
+                      (extent_.first == 1 || head_names_path(data_, path_));
   const bool is_blank = start.find_first_not_of('\0') == std::string::npos;
   if (!kLineStart.starts_with(start) && !is_blank && !is_new && !last)
     return Status(Code::kInvalidArgument, "the file exists, and is no audit log: choose another");
@@ -164,7 +173,7 @@ Status File::sync() {
 
 Status File::save_extent() {
   DRUMLIN_ASSIGN(const auto head, data_.open(kHeadFile, OpenMode::kCreate));
-  DRUMLIN_TRY(head->write_at(0, encode_head(extent_)));
+  DRUMLIN_TRY(head->write_at(0, encode_head(extent_) + path_ + "\n"));
   return head->sync();
 }
 

@@ -5,7 +5,7 @@
 // emptied one. That gets no such line, and so never verifies again.
 //
 // "audit.head" in the data directory has the file's first and last position as of the last sync, so
-// that lines cut from either end are noticed, too.
+// that lines cut from either end are noticed, too. A second line has the file's path.
 //
 // All calls block, and belong into offload jobs. They must not overlap.
 #pragma once
@@ -37,7 +37,8 @@ class File {
   };
 
   // `open` is empty if the lines go only to a webhook. `data` must outlive it.
-  File(Open open, BlockingDisk& data) : open_(std::move(open)), data_(data) {}
+  File(Open open, std::string path, BlockingDisk& data)
+      : open_(std::move(open)), path_(std::move(path)), data_(data) {}
 
   // Finds the end of the chain, and removes a line that a crash has left incomplete. Returns
   // the number of removed bytes.
@@ -60,6 +61,7 @@ class File {
   void rotate_if_replaced();
 
   Open open_;
+  const std::string path_;
   BlockingDisk& data_;
   Extent extent_;
   bool opened_ = false;

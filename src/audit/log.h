@@ -38,6 +38,7 @@ class Log {
     File::Open open;  // empty: there is no file
     bool reads = false;
     bool required = true;
+    std::string path = {};  // that `open` opens
   };
   struct Verified {
     uint64_t first = 0;

@@ -53,7 +53,8 @@ Result<std::unique_ptr<audit::Log>> make_audit_log(const LocalNode& self, const 
     webhook = std::make_unique<notify::Sender>(self.runtime, self.observer.metrics, target,
                                                std::move(dial));
   }
-  audit::Log::Options options{config.id.value(), {}, config.audit_reads, config.audit_required};
+  audit::Log::Options options{
+      config.id.value(), {}, config.audit_reads, config.audit_required, config.audit_file};
   if (config.audit_file.starts_with('/')) {
     options.open = std::bind_front(hooks.open_file, config.audit_file);
   } else if (!config.audit_file.empty()) {

@@ -17,6 +17,7 @@ import urllib.parse
 
 from support.api import Json, basic, eventually
 from support.audit import WithAudit
+from support.program import run_drumlin
 from support.sessions import send
 from support.world import REGION, World, cluster, new_client
 
@@ -172,6 +173,31 @@ class Chain(WithAudit):
         self.assert_intact(*old, self.file)
         self.assert_intact(old[1])
         self.assert_broken("lines were removed", old[0], self.file)
+
+    def test_a_node_starts_if_a_power_cut_has_garbled_the_file_after_a_rotation(self) -> None:
+        self.start()
+        self.settle()
+        head = pathlib.Path(self.node.data, "audit.head")
+
+        def expects_a_new_file() -> bool:
+            first, last = head.read_text().split()[:2]
+            return int(first) > int(last)
+
+        self.file.rename(self.file.with_suffix(".1"))
+        self.file.touch()
+        eventually(expects_a_new_file)
+        self.node.kill()
+        other = self.directory / "other.json"
+        other.write_text("of another program")
+        refused = run_drumlin("server", "--set", f"audit.file={other}", node=self.node)
+        self.assertIn("is no audit log", refused.stderr)
+        self.assertEqual(other.read_text(), "of another program")
+
+        self.file.write_text("what was on the disk before")
+        self.node.start()
+        self.world.cluster.wait_ready()
+        self.settle()
+        self.assertEqual(self.file.read_text().splitlines()[0], "what was on the disk before")
 
 
 class Failures(WithAudit):
