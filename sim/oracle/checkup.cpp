@@ -228,6 +228,7 @@ class Examination {
     // A node that is away may have been upgraded before its shards have heard of it.
     may("upgrade_pending", some_are_older || !cluster_.serves_all_features() ||
                                (plan_.older_levels != 0 && some_away));
+    must("upgrade_pending", cluster_.config(node_).feature_level < shard::kNewestLevel);
     // A standby falls behind while a shard of its primary has no majority. The lag is the
     // difference of two nodes' times, so it includes the difference of their clocks.
     may("site_lagging", some_away || truth_.clocks_apart() > kHalfOfUnusualLag);

@@ -17,6 +17,8 @@ namespace {
 constexpr size_t kNamedInCosts = 5;
 // A command must not wait long for the figures, least of all while shards are down.
 constexpr Duration kCostUsageTimeout = 2s;
+constexpr Duration kCostCountTimeout = 3s;
+constexpr Duration kCostCountPause = 200ms;
 
 std::string failures_of(size_t number, std::string_view noun) {
   return number == 0 ? fmt::format("no {}", noun) : with_noun(number, noun);
@@ -61,12 +63,19 @@ std::string coded_bodies_at_risk(const Costs& parts, const drives::DrivePtr& dri
   const placement::Registry& registry = parts.registry.get();
   if (registry.coding.changes == 0) return {};
   const size_t shards = registry.shards.size();
-  const replica::CodingReport report = parts.reports.survey().coding();
+  // Under load, and after a start, a leader is often just counting.
+  const Instant end = after(parts.runtime.clock(), kCostCountTimeout);
+  replica::CodingReport report = parts.reports.survey().coding();
+  while (report.shards < shards && parts.runtime.clock().now() < end) {
+    parts.runtime.sleep_for(kCostCountPause).ignore();
+    report = parts.reports.survey().coding();
+  }
   const uint64_t bodies = drive->usable() ? report.degraded_bodies : report.unreadable_bodies;
   if ((bodies == 0 && report.shards >= shards) || !has_fragments(parts, drive)) return {};
   if (bodies == 0) {
-    return fmt::format("{} have not counted their fragments, and may need those on this drive.",
-                       with_noun(shards - report.shards, "shard"));
+    return fmt::format(
+        "The fragments of {} are not counted yet, and those on this drive may be needed.",
+        with_noun(shards - report.shards, "shard"));
   }
   return fmt::format("{} coded bodies {}, and may be lost without this drive{}.", bodies,
                      drive->usable() ? "lack fragments already" : "have too few fragments",

@@ -348,6 +348,12 @@ void upgrade_pending(const Facts& facts, Findings& out) {
          "those features are refused",
          "upgrade the other nodes, or remove their setting cluster.features"});
   }
+  if (facts.feature_limit) {
+    out.push_back({fmt::format("the setting cluster.features holds the feature level at {}",
+                               *facts.feature_limit),
+                   "newer features are refused, and the fixes that need them are not in force",
+                   "when you no longer need the way back, remove the setting on all nodes"});
+  }
   for (const auto& [what, shards] : migrations) {
     out.push_back({fmt::format("{} shards migrate: they {}", shards, what), kClientsNoticeNothing,
                    "`drumlin admin migrations` shows what is left"});

@@ -56,8 +56,9 @@ struct Facts {
   std::string waits_for;  // as PeerDisks::waits_for()
   std::string peer_address;
   bool takes_part = true;
-  NodeId former_peer;                        // as PeerDisks::former_peer()
-  bool first_boot = false;                   // of this data directory
+  std::optional<uint32_t> feature_limit;  // cluster.features, if it is below this release's level
+  NodeId former_peer;                     // as PeerDisks::former_peer()
+  bool first_boot = false;                // of this data directory
   std::optional<std::string> setup_pending;  // with the error of the last attempt, if any
 
   // The other nodes.
@@ -106,6 +107,8 @@ struct Facts {
   bool key_server_token_expires = false;
   std::vector<std::string> open_roles;              // as iam::open_roles()
   std::vector<store::NarrowBucket> narrow_buckets;  // as of a minute ago
+  // The same, of the oldest change that a backup has not saved. Only one node measures it.
+  Duration backup_lag{};
 
   // A second site, as of about a second ago.
   site::Figures site;

@@ -69,6 +69,13 @@ void Monitor::watch_buckets(Cancellation& stop) {
     auto found = parts_.router.buckets().find_narrow(after(parts_.runtime.clock(), kTimeout));
     pause = found.ok() ? Duration(1min) : kTimeout;
     if (found.ok()) narrow_buckets_ = std::move(*found);
+    backup_lag_ = {};
+    parts_.observer.metrics.read_gauges(
+        [this](const std::string& name, const observe::Labels& labels, double seconds) {
+          if (name == "drumlin_consumer_lag_seconds" &&
+              labels.at("consumer").starts_with(shard::kBackupConsumer))
+            backup_lag_ = std::max<Duration>(backup_lag_, static_cast<int64_t>(seconds) * 1s);
+        });
   }
 }
 
@@ -227,6 +234,7 @@ void Monitor::add_storage(Facts& out) const {
 void Monitor::add_services(Facts& out) const {
   out.open_roles = open_roles_;
   out.narrow_buckets = narrow_buckets_;
+  out.backup_lag = backup_lag_;
   if (parts_.audit != nullptr) {
     out.audit_error = parts_.audit->write_error();
     out.audit_refuses = parts_.audit->failing();
@@ -245,6 +253,8 @@ Facts Monitor::facts() const {
   Facts out;
   out.self = parts_.config.id;
   out.host = parts_.config.host;
+  if (parts_.config.feature_level < shard::kNewestLevel)
+    out.feature_limit = parts_.config.feature_level;
   out.registry = &parts_.registry.get();
   out.disk_admitted = parts_.peer_disks.admitted();
   if (!out.disk_admitted) {

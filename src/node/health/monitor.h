@@ -51,7 +51,7 @@ class Monitor {
   // Looks for trust policies that earlier releases have accepted, and this one would refuse. In a
   // fiber of its own, until `stop`.
   void watch_roles(Cancellation& stop);
-  // The same for buckets with too few partitions.
+  // The same for buckets with too few partitions, and for backups that have not run.
   void watch_buckets(Cancellation& stop);
   // Runs Hooks::prepare once the node can serve, and then Hooks::ready, unless the node stops. In a
   // fiber of its own.
@@ -86,6 +86,7 @@ class Monitor {
   std::string setup_error_;
   std::vector<std::string> open_roles_;
   std::vector<store::NarrowBucket> narrow_buckets_;
+  Duration backup_lag_{};
 };
 
 }  // namespace drumlin::node::health

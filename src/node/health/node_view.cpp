@@ -10,7 +10,8 @@ void view_fields(auto& a, NodeView& v, std::string& conditions) {
   a(v.version, conditions, v.fetches_bodies, v.refuses_entries, v.led, v.coding_shards,
     v.unreadable_without, v.details, v.short_for_bodies, v.stopping);
   if (a.more()) a(v.held);
-  if (a.more(v.lists_unusable)) a(v.lists_unusable, v.unusable);
+  if (!a.more(v.client_tls != NodeView::Tls::kUnknown)) return;
+  a(v.client_tls, v.peer_tls, v.lists_unusable, v.unusable);
 }
 
 }  // namespace

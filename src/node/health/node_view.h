@@ -52,9 +52,15 @@ struct NodeView {
   std::string details;  // as details_json(), if they were asked for
   // The shards that it has a replica of. The registry of the node that asks may not know them yet.
   std::vector<uint32_t> held = {};
+  enum class Tls : uint8_t { kUnknown, kOff, kOn };
+  Tls client_tls = Tls::kUnknown;
+  Tls peer_tls = Tls::kUnknown;
   bool lists_unusable = false;  // only for a question about a stop, and not in earlier releases
   std::map<uint32_t, UnusableBodies> unusable = {};  // by shard
 };
+constexpr bool is_valid(NodeView::Tls tls) {
+  return tls <= NodeView::Tls::kOn;
+}
 void fields(Encoder& a, NodeView& view);
 void fields(Decoder& a, NodeView& view);
 

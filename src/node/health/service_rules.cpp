@@ -346,6 +346,15 @@ void key_server_token_expires(const Facts& facts, Findings& out) {
                  "renew the token, or put a new one into encryption.transit_token_file"});
 }
 
+// The node cannot know the schedule. The limit leaves room for one that skips weekends.
+void backup_stale(const Facts& facts, Findings& out) {
+  if (facts.backup_lag < 4 * 24h) return;
+  out.push_back(
+      {fmt::format("a backup has not saved the changes of {} days", facts.backup_lag / 24h),
+       "none, but the cluster keeps these changes for it, and a restore would lack them",
+       "`drumlin admin consumers` names it. Run it, or end it with `drumlin backup --stop`"});
+}
+
 void roles_open_to_all(const Facts& facts, Findings& out) {
   constexpr size_t kMaxNamesShown = 5;
   if (facts.open_roles.empty()) return;
@@ -379,6 +388,7 @@ constexpr Rule kServiceRules[] = {
     {"access_settings_differ", Severity::kWarning, access_settings_differ},
     {"key_rings_differ", Severity::kWarning, key_rings_differ},
     {"roles_open_to_all", Severity::kWarning, roles_open_to_all},
+    {"backup_stale", Severity::kNotice, backup_stale},
 };
 
 }  // namespace

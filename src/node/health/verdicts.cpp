@@ -109,12 +109,34 @@ void check_fragments(const placement::Registry& registry, const NodeViews& views
   }
 }
 
+// Only a notice, because TLS is turned on node by node.
+void compare_tls(const NodeViews& views, NodeView::Tls NodeView::*which, const Finding& finding,
+                 Conditions& out) {
+  Condition condition{finding, "tls_differs", Severity::kNotice, {}};
+  bool some_have_it = false;
+  for (const auto& [node, view] : views) {
+    if (view.*which == NodeView::Tls::kOff) condition.nodes.insert(node);
+    some_have_it = some_have_it || view.*which == NodeView::Tls::kOn;
+  }
+  if (some_have_it && !condition.nodes.empty()) merge(out, {condition});
+}
+
 }  // namespace
 
 Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views) {
   Conditions out;
   for (const auto& [node, view] : views)
     merge(out, view.conditions);
+  compare_tls(views, &NodeView::client_tls,
+              {"these nodes serve clients without TLS, and others with it",
+               "requests fail if one address leads to both kinds",
+               "set tls.certificate and tls.key on all nodes"},
+              out);
+  compare_tls(views, &NodeView::peer_tls,
+              {"cluster.tls is off on these nodes, and on at others",
+               "none, but the traffic of these nodes with all others is not encrypted",
+               "remove the setting cluster.tls on these nodes"},
+              out);
   for (const auto& [node, record] : registry.nodes) {
     const auto view = views.find(node);
     if (view == views.end()) {

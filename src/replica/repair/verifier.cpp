@@ -175,10 +175,27 @@ void Verifier::name_owners(Group& group, const std::vector<uint64_t>& bodies,
   }
 }
 
+// Under load, the slowest replica always has some entries before their bodies. Those count only if
+// they do not arrive in the usual time, after which they leave that state.
+Result<Census> Verifier::take_census(Group& group) {
+  const auto shard = static_cast<uint32_t>(group.id().value());
+  const MissingBodies& missing = repair_.missing();
+  const std::set<uint64_t> arriving = missing.in_state(shard, MissingBodies::State::kArriving);
+  DRUMLIN_ASSIGN(Census census, Census::take(services_, group));
+  std::erase_if(census.lacking, [&](const shard::LargeBody& body) {
+    if (!arriving.contains(body.number)) return false;
+    while (missing.in_state(shard, MissingBodies::State::kArriving).contains(body.number)) {
+      if (!services_.runtime.sleep_for(kLook, &stop_).ok()) return false;
+    }
+    return !missing.contains(shard, body.number);
+  });
+  return census;
+}
+
 // Unreadable or contradictory data is noted in the report.
 Census Verifier::check(Group& group) {
   const auto shard = static_cast<uint32_t>(group.id().value());
-  Result<Census> census = Census::take(services_, group);
+  Result<Census> census = take_census(group);
   const shard::Keys keys = group.applier().keys();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   Result<std::string> owners =

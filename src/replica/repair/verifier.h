@@ -71,6 +71,7 @@ class Verifier {
   void run(const std::vector<Group*>& held);
   bool await_repair(std::vector<Group*> incomplete);
   bool read_all();
+  Result<Census> take_census(Group& group);
   Census check(Group& group);
   bool check_coded();
   void name_owners(Group& group, const std::vector<uint64_t>& bodies, std::set<std::string>& names);

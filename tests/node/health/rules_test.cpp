@@ -105,6 +105,8 @@ std::vector<RuleCase> cases_of_states() {
       {"", kHealthy, [](N n) { n.facts.clock_ahead = 400ms; }},
       {"clock_wrong", kReady, [](N n) { n.facts.clocks_agree = false; }},
       {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
+      {"upgrade_pending", kHealthy, [](N n) { n.facts.feature_limit = 23; }},
+      {"backup_stale", kHealthy, [](N n) { n.facts.backup_lag = 100h; }},
       {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
       {"two_zones", kHealthy, [](N n) { n.registry.nodes[NodeId(1)].zone = "a"; }},
       {"host_shared", kReady, [](N n) { n.facts.host = "unrecorded"; }},

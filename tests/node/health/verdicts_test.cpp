@@ -243,6 +243,24 @@ TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {
   EXPECT_FALSE(is_healthy(conditions));
 }
 
+TEST(ClusterConditions, NameTheNodesWithoutTlsIfOthersHaveIt) {
+  using Tls = NodeView::Tls;
+  for (const auto which : {&NodeView::client_tls, &NodeView::peer_tls}) {
+    WellCluster cluster(3);
+    const auto conditions_with = [&](Tls first, Tls second) {
+      cluster.view(1).*which = first;
+      cluster.view(2).*which = second;
+      return cluster_conditions(cluster.registry, cluster.views);
+    };
+    EXPECT_TRUE(conditions_with(Tls::kOff, Tls::kOff).empty());
+    EXPECT_TRUE(conditions_with(Tls::kOn, Tls::kOn).empty());
+    const Conditions mixed = conditions_with(Tls::kOn, Tls::kOff);
+    ASSERT_EQ(mixed.size(), 1U);
+    EXPECT_EQ(mixed[0].id, "tls_differs");
+    EXPECT_EQ(mixed[0].nodes, ids({2}));
+  }
+}
+
 TEST(NodeView, ATruncatedOneIsRefused) {
   const std::string whole = encode_plain(WellCluster(3).view(1));
   const size_t without_shards = whole.size() - 4;  // as an earlier release sends it
