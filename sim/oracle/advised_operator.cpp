@@ -120,7 +120,12 @@ void AdvisedOperator::repair(ApiClient& client) {
     for (uint32_t i = 0; i < plan_.nodes && (!cluster_.running(asked) || is_gone(asked)); ++i)
       asked = 1 + (asked % plan_.nodes);
     auto conditions = ask_doctor(client, asked);
-    unanswered = conditions ? 0 : unanswered + 1;
+    // A node whose join is not finished may not know all members, and refers to the others.
+    const auto refers = [](const Condition& each) {
+      return mentions(each.next, "`drumlin admin doctor` on another node");
+    };
+    const bool advises = conditions && std::ranges::none_of(*conditions, refers);
+    unanswered = advises ? 0 : unanswered + 1;
     // A cluster that does not answer needs no advice.
     for (uint32_t node = 1; node <= plan_.nodes && unanswered >= 3; ++node)
       hardware_.start(node);
