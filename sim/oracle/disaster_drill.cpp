@@ -221,10 +221,12 @@ void DisasterDrill::give_up_unfetched(const std::string& accepted) {
 // New large objects might be coded, and lose more fragments than choose_victims() has allowed.
 void DisasterDrill::lose_disks(DrillClient& client) {
   const bool has_large_ones = cluster_.registry().coding.scheme.data == 0;
-  objects_ = write(client, "before", has_large_ones);
   std::set<drives::FileId> unfetched;
   if (has_large_ones && plan_.has_copies_in_files() && world_.stream("unfetched").chance(2, 3))
     unfetched = write_unfetched(client);
+  // Nodes keep new files open, and could still read them after their deletion.
+  if (!unfetched.empty()) restart_unobserved(client);
+  objects_ = write(client, "before", has_large_ones);
   while (!client.ask_api("POST", "/v1/users", R"({"name": "last-user"})").is_definite())
     client.pause();
   catalogue_ = read_catalogue(client);
