@@ -21,7 +21,7 @@ struct SoleCopies {
   std::set<std::string> objects;
   // Shards without a replica here that lack bodies, or do not answer, and may have strays on it.
   size_t other_shards = 0;
-  // Shards with a body of which only one other copy is confirmed, whose damage nothing else could repair.
+  // Shards with a body that has only one other confirmed copy, whose damage nothing could repair.
   size_t paired_shards = 0;
 };
 // The drive may be away. Yields. kUnavailable: a drive does not respond.
