@@ -13,6 +13,16 @@ size_t bytes_of(const std::vector<Entry>& entries) {
   return bytes;
 }
 
+// Of appends that nobody has taken yet. One that becomes empty is no longer pending.
+void drop_entries(std::vector<Output::Append>& appends, auto& pending, const auto& is_dropped) {
+  std::erase_if(appends, [&](Output::Append& append) {
+    std::erase_if(append.entries, [&](const Entry& entry) { return is_dropped(entry.index); });
+    if (!append.entries.empty()) return false;
+    std::erase_if(pending, [&](const auto& each) { return each.id == append.id; });
+    return true;
+  });
+}
+
 }  // namespace
 
 void Raft::append_own(EntryKind kind, Blob data) {
@@ -46,6 +56,8 @@ void Raft::truncate_from(LogIndex first) {
   DRUMLIN_CHECK(role_ != Role::kLeader);
   probe("raft.conflict_truncated");
   if (!pending_.empty() && pending_.back().last >= first) probe("raft.pending_append_cut");
+  // Otherwise they would outlast a snapshot or a removal that drops the entries which replace them.
+  drop_entries(output_.appends, pending_, [first](LogIndex index) { return index >= first; });
   log_.truncate_from(first);
   led_term_ = Term();
   const LogIndex kept = first - 1;
@@ -258,12 +270,7 @@ void Raft::compact(LogIndex index) {
 // Appends that nobody has taken yet: the write-ahead log must not get them after it has been told that it begins
 // later.
 void Raft::drop_handed_out(LogIndex last) {
-  std::erase_if(output_.appends, [&](Output::Append& append) {
-    std::erase_if(append.entries, [&](const Entry& entry) { return entry.index <= last; });
-    if (!append.entries.empty()) return false;
-    std::erase_if(pending_, [&](const PendingAppend& pending) { return pending.id == append.id; });
-    return true;
-  });
+  drop_entries(output_.appends, pending_, [last](LogIndex index) { return index <= last; });
 }
 
 void Raft::reset_log(LogIndex index, Term term, const std::optional<Membership>& members) {

@@ -271,6 +271,23 @@ TEST(Raft, AReplicaThatLeavesDropsItsWaitingAcknowledgement) {
   EXPECT_FALSE(acknowledges(true));
 }
 
+// The owner has not taken the output between the appends of two leaders.
+TEST(Raft, TruncatedEntriesAreNotWrittenAfterTheLogHasBegunAnew) {
+  for (const bool leaves : {false, true}) {
+    Raft raft(config_of(1, {1, 2, 3}), HardState{Term(1), NodeId()}, Log(0), LogIndex());
+    Message first = message(MessageType::kAppend, 2, 1);
+    first.entries = {noop(1, 1), noop(2, 1), noop(3, 1)};
+    raft.step(first);
+    Message second = message(MessageType::kAppend, 3, 2);
+    second.entries = {noop(1, 2)};
+    raft.step(second);
+    const Membership others{{NodeId(2), NodeId(3)}, {}, {}};
+    ASSERT_TRUE(leaves ? raft.leave({Term(2), LogIndex(2), others})
+                       : raft.install_snapshot(LogIndex(1), Term(2), std::nullopt));
+    EXPECT_TRUE(raft.take_output().appends.empty());
+  }
+}
+
 TEST(Raft, ARemovedReplicaThatIsAheadTellsTheLeaderItsTerm) {
   Raft raft(config_of(1, {1, 2, 3}), HardState{Term(2), NodeId()}, Log(0), LogIndex());
   const Membership others{{NodeId(2), NodeId(3)}, {}, {}};
