@@ -67,10 +67,13 @@ Result<shard::Reply> ShardCopier::write(shard::Stage command) {
   return reply;
 }
 
-// The shard must know of it, because it drops useless copies when a comparison ends.
+// The shard must know of it before it goes on: it then counts no differences, and drops useless
+// copies at the end. If the write fails, the next cycle meets the gap again.
 Status ShardCopier::begin_comparison() {
-  progress_ = {"", {}, progress_.horizon};
-  return write({s_.revision(), {}, {}, progress_}).status();
+  const shard::CopyProgress next{"", {}, progress_.horizon};
+  DRUMLIN_TRY(write({s_.revision(), {}, {}, next}).status());
+  progress_ = next;
+  return {};
 }
 
 Status ShardCopier::compare() {
