@@ -39,8 +39,15 @@ void PinChecker::applied(const AppliedCommands::Entry& entry) {
   const auto number = static_cast<uint32_t>(entry.group.value());
   Shard& shard = shards_[number];
   const shard::Payload& payload = entry.command.payload;
-  if (const auto* const raise = get_if<shard::RaiseLevel>(&payload))
-    shard.holds_bodies = shard.holds_bodies || raise->level >= shard::kPins;
+  const auto* const raise = get_if<shard::RaiseLevel>(&payload);
+  if (raise != nullptr && raise->level >= shard::kPins && !shard.holds_bodies) {
+    shard.holds_bodies = true;
+    // Below this level a deletion removes the rows at once, and timers protect the readers.
+    std::erase_if(shard.pins, [this](const Pin& pin) {
+      const auto body = pin.body.lock();
+      return !pin.of_draft && body != nullptr && !has_rows(*body);
+    });
+  }
   if (get_if<shard::BeginBody>(&payload) != nullptr ||
       get_if<shard::BeginLocalCopy>(&payload) != nullptr ||
       get_if<shard::BeginCopy>(&payload) != nullptr) {

@@ -308,6 +308,13 @@ void Invariants::check_new_commit(NodeId id, LogIndex index, Term term) {
 void Invariants::check_leader(NodeId id) {
   const Raft& raft = *cluster_.node(id).raft;
   const auto [it, fresh] = leaders_.emplace(raft.term(), id);
+  // An operator may have given up the only disk that knew of the term's first leader.
+  const auto has_entry_of_term = [&](NodeId other) {
+    return other != id && end_of(cluster_.node(other).disk.log).first >= raft.term();
+  };
+  if (it->second != id && cluster_.has_accepted_loss() &&
+      std::ranges::none_of(cluster_.ids(), has_entry_of_term))
+    throw PermittedLoss();
   require(it->second == id, "term ", raft.term(), " has two leaders: ", it->second, " and ", id);
   if (fresh) members_.elected(id, full_elections_.contains(raft.term()));
   const HardState& state = cluster_.node(id).disk.state;
