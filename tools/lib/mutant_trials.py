@@ -5,9 +5,11 @@ from __future__ import annotations
 import dataclasses
 import functools
 import json
+import math
 import pathlib
 import re
 import tempfile
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
@@ -17,6 +19,8 @@ from mutant_runs import measured
 
 _RUNS_OF_A_PLAN = 40  # unless the patch has a budget
 _CPU_LIMIT_S = 60  # of one run; no sound one needs as much
+# How many runs a mutant has had at the end of each round. The first is never cut short.
+ROUNDS = (2, 8, 32, 128, math.inf)
 _ROW = re.compile(r"^\| `(?P<name>[^`]+)` \|.*\| (?P<run>\d+) \|$", re.MULTILINE)
 
 
@@ -31,6 +35,8 @@ class Trial:
     seeds: int = 0
     cpu_s: float = 0.0
     killing_run: int = 0  # the seed, or the plan's variation plus one
+    tried: set[int] = dataclasses.field(default_factory=set)  # the same numbers
+    unfinished: bool = False  # it has runs left
 
     def line(self) -> str:
         return f"{self.name:<38} {self.verdict:<14} {self.seeds:>5} seeds {self.cpu_s:>7.1f} CPU-s  {self.why}"
@@ -78,6 +84,7 @@ class Rules:
     seeds: int
     default_mix: bool = False
     first_runs: Mapping[str, int] = dataclasses.field(default_factory=dict)  # by mutant: the run to try first
+    deadline: float = math.inf  # of time.monotonic(), for all rounds but the first
 
 
 class Bench:
@@ -87,8 +94,13 @@ class Bench:
         self._clean_run = functools.cache(functools.partial(self._run, Program(planter.build.program)))
         self._clean_test = functools.cache(lambda name: measured([planter.build.program, f"--gtest_filter={name}"])[0])
 
-    def try_mutant(self, patch: pathlib.Path) -> Trial:
-        trial = Trial(patch.stem, header(patch))
+    def try_mutant(self, patch: pathlib.Path, runs: float = math.inf, before: Trial | None = None) -> Trial:
+        """Until it has had so many runs. `before`: the unfinished trial of the last round."""
+        trial = before or Trial(patch.stem, header(patch))
+        deadline = self._rules.deadline if before else math.inf
+        if time.monotonic() >= deadline:
+            return trial
+        trial.unfinished = False
         missing = {"what", "checker"} - trial.fields.keys()
         if self._rules.default_mix and not missing:
             trial.fields = {"what": trial.fields["what"], "checker": "any"}
@@ -97,7 +109,10 @@ class Bench:
                 if missing:
                     raise Failure("NO HEADER", f"wants # {', # '.join(sorted(missing))}")
                 program = self._planter.plant(patch, pathlib.Path(folder))
-                (self._test if "test" in trial.fields else self._hunt)(trial, program)
+                if "test" in trial.fields:
+                    self._test(trial, program)
+                else:
+                    self._hunt(trial, program, runs, deadline)
             except Failure as failure:
                 trial.verdict, trial.why = failure.verdict, failure.why
         return trial
@@ -115,13 +130,17 @@ class Bench:
         else:
             trial.verdict, trial.why, trial.killing_run = "dies", suite, 1
 
-    def _hunt(self, trial: Trial, program: Program) -> None:
+    def _hunt(self, trial: Trial, program: Program, runs: float, deadline: float) -> None:
         """Any change of the product shifts the timing of a run, so the others get their turn too."""
         usual = min(_RUNS_OF_A_PLAN, self._rules.seeds) if "plan" in trial.fields else self._rules.seeds
         first = self._rules.first_runs.get(trial.name, 1)
-        trial.verdict = "SURVIVES"
+        trial.verdict = trial.verdict or "SURVIVES"
         numbers = sorted(range(1, int(trial.fields.get("budget", usual)) + 1), key=lambda each: each != first)
-        for number in self._promising_first(trial, program, numbers):
+        for number in self._promising_first(trial, program, [each for each in numbers if each not in trial.tried]):
+            if trial.seeds >= runs or time.monotonic() >= deadline:
+                trial.unfinished = True
+                return
+            trial.tried.add(number)
             arguments = self._arguments(trial, number)
             report, cpu_s = self._run(program, arguments)
             trial.seeds += 1
