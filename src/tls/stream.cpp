@@ -245,6 +245,9 @@ Outcome Connection::attempt(Call call) {
       break;
     default:
       out.why = take_errors();
+      // The error itself says only "certificate verify failed", also of one that has expired.
+      if (const long verdict = SSL_get_verify_result(ssl_.get()); verdict != X509_V_OK)
+        out.why += std::string(": ") + X509_verify_cert_error_string(verdict);
   }
   clear_errors();
   return out;

@@ -322,6 +322,9 @@ class Startup(Refusals):
             warning = next(json.loads(line) for line in f if '"warn"' in line)
         self.assertEqual(warning["msg"], "clients will refuse the certificate")
         self.assertEqual(warning["why"], "it has expired on 2020-02-01")
+        doctor = subprocess.run([self.node.binary, "admin", "doctor", "--config", self.node.config],
+                                capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+        self.assertIn("certificate has expired", doctor.stderr)
 
 
 if __name__ == "__main__":

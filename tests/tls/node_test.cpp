@@ -114,7 +114,7 @@ uint64_t serve(uint64_t seed, const Issued& second) {
     run.reload(runtime, "certificate in use");
     EXPECT_EQ(Client(runtime, second).get("/health/live"), "200");
     EXPECT_EQ(Client(runtime, run.first).get("/health/live"),
-              "refused: TLS handshake: certificate verify failed");
+              "refused: TLS handshake: certificate verify failed: self-signed certificate");
     EXPECT_EQ(kept.get("/health/live"), "200") << "a connection keeps what it began with";
     run.files.clear();
     run.reload(runtime, "tls.certificate: open /tls/cert.pem");

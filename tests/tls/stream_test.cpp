@@ -281,7 +281,8 @@ TEST_F(StreamTest, WhomAClientBelieves) {
       {"itself", issued("P-256"), issued("P-256"), Context::Trust::kIssuer, ""},
       {"unknown", other, issued("P-256"), Context::Trust::kIssuer, "certificate verify failed"},
       {"elsewhere", elsewhere, elsewhere, Context::Trust::kIssuer, "certificate verify failed"},
-      {"expired", expired, expired, Context::Trust::kIssuer, "certificate verify failed"},
+      {"expired", expired, expired, Context::Trust::kIssuer,
+       "certificate verify failed: certificate has expired"},
       {"by an intermediate", leaf, intermediate, Context::Trust::kIssuer, ""},
       {"by another intermediate", leaf, sibling, Context::Trust::kIssuer,
        "certificate verify failed"},
@@ -310,7 +311,9 @@ TEST_F(StreamTest, WhomAClientBelieves) {
         EXPECT_TRUE(status.ok()) << c.what << status.to_string();
         return;
       }
-      EXPECT_EQ(status.to_string(), "refused: TLS handshake: " + std::string(c.refusal)) << c.what;
+      EXPECT_TRUE(
+          status.to_string().starts_with("refused: TLS handshake: " + std::string(c.refusal)))
+          << c.what << status.to_string();
     });
     if (*c.refusal == '\0') {
       EXPECT_EQ(heard, "ok") << c.what;
