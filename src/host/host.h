@@ -64,7 +64,7 @@ size_t open_files_limit();
 // The cores that this process may use, by its affinity and the CPU quota of its cgroup. At least 1.
 size_t usable_cores();
 
-// Lines to standard error, one write each.
+// Lines to standard error, one write each. It may block: for commands, while a node has a LogWriter.
 observe::LogSink stderr_log_sink();
 
 // A whole file or pipe of the operator's, by any path. Errors name it. kInvalidArgument if it has

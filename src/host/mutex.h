@@ -2,6 +2,7 @@
 // DRUMLIN_GUARDED_BY(mutex_) cannot be touched without it, or clang does not compile the room.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 
@@ -45,6 +46,14 @@ class ThreadCondition {
     std::unique_lock<std::mutex> lock(mutex.mutex_, std::adopt_lock);
     condition_.wait(lock);
     lock.release();  // still locked, and the caller's again
+  }
+  // False at the deadline.
+  bool wait_until(ThreadMutex& mutex, std::chrono::steady_clock::time_point deadline)
+      DRUMLIN_REQUIRES(mutex) {
+    std::unique_lock<std::mutex> lock(mutex.mutex_, std::adopt_lock);
+    const std::cv_status status = condition_.wait_until(lock, deadline);
+    lock.release();
+    return status == std::cv_status::no_timeout;
   }
   void notify_one() { condition_.notify_one(); }
   void notify_all() { condition_.notify_all(); }

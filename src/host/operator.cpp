@@ -15,6 +15,7 @@
 #include "host/error.h"
 #include "host/fd.h"
 #include "host/files/data_dir.h"
+#include "host/log_writer.h"
 #include "host/system.h"
 
 namespace drumlin::host {
@@ -117,16 +118,20 @@ Status write_private_file(const std::string& path, std::string_view text, Existi
   return sync_parent(path);
 }
 
-Result<observe::LogSink> file_log_sink(const std::string& path) {
-  const auto fd =
-      std::make_shared<Fd>(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  if (!fd->valid()) return file_error("open", path, errno);
-  return observe::LogSink([fd](observe::Level level, std::string_view line) {
-    std::string text(line);
-    text += '\n';
-    (void)!::write(fd->get(), text.data(), text.size());
-    if (level >= observe::Level::kWarn) write_stderr(line);
-  });
+Result<NodeLog> open_node_log(const std::string& path) {
+  DRUMLIN_ASSIGN(const std::shared_ptr<LogWriter> errors, LogWriter::for_stderr());
+  if (path.empty()) {
+    return NodeLog{[errors](observe::Level, std::string_view line) { errors->write(line); },
+                   [errors] { return errors->dropped(); }};
+  }
+  Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  if (!fd.valid()) return file_error("open", path, errno);
+  DRUMLIN_ASSIGN(const std::shared_ptr<LogWriter> file, LogWriter::start(std::move(fd)));
+  const auto write = [errors, file](observe::Level level, std::string_view line) {
+    file->write(line);
+    if (level >= observe::Level::kWarn) errors->write(line);
+  };
+  return NodeLog{write, [file] { return file->dropped(); }};
 }
 
 }  // namespace drumlin::host

@@ -2,6 +2,8 @@
 // call them before run(). Errors name the path.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,7 +32,13 @@ Result<std::vector<std::string>> list_directory(const std::string& path);
 enum class Existing { kReplace, kKeep };
 Status write_private_file(const std::string& path, std::string_view text, Existing existing);
 
-// Appends log lines to a file (0600). Lines of level warn and error also go to standard error.
-Result<observe::LogSink> file_log_sink(const std::string& path);
+// The log of a running node, which never blocks it (log_writer.h).
+struct NodeLog {
+  observe::LogSink sink;
+  std::function<uint64_t()> dropped_lines;
+};
+// Appends to a file (0600); lines of level warn and error also go to standard error. Without a path
+// all go only there.
+Result<NodeLog> open_node_log(const std::string& path);
 
 }  // namespace drumlin::host

@@ -1,6 +1,7 @@
 #include "host/system.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -86,7 +87,11 @@ size_t usable_cores() {
 void write_stderr(std::string_view line) {
   std::string text(line);
   text += '\n';
-  (void)!::write(STDERR_FILENO, text.data(), text.size());
+  // A node that halts must end although nobody reads its pipe.
+  constexpr int kPatienceMs = 1000;
+  pollfd writable{STDERR_FILENO, POLLOUT, 0};
+  if (::poll(&writable, 1, kPatienceMs) != 0)
+    (void)!::write(STDERR_FILENO, text.data(), text.size());
 }
 
 observe::LogSink stderr_log_sink() {

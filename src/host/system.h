@@ -24,7 +24,8 @@ size_t raise_file_limit();
 // (vm.max_map_count); some are left for everything else. A guess where /proc is not to be read.
 size_t most_fibers();
 
-// `line` and a newline to standard error in one write. What cannot be written is lost.
+// `line` and a newline to standard error in one write. What cannot be written within a second is
+// lost.
 void write_stderr(std::string_view line);
 
 }  // namespace drumlin::host

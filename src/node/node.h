@@ -37,6 +37,8 @@ struct Hooks {
   std::function<Result<std::unique_ptr<BlockingFile>>(const std::string& path, OpenMode)> open_file;
   // May block, and be empty.
   std::function<ProcessUsage()> process_usage;
+  // How many lines `log` has dropped since the start. May be empty.
+  std::function<uint64_t()> dropped_log_lines;
   // Called once the node can serve, and then every second until it succeeds. Until then the node
   // does not report ready. Yields. May be empty.
   std::function<Status(observe::Log& log)> prepare;

@@ -132,11 +132,11 @@ void say(const std::string& text) {
 }
 
 // Of a local node: the log is for people only if they look for it, so a terminal gets its warnings alone.
-Result<observe::LogSink> log_sink(const Settings& settings) {
-  if (settings.local_dir.empty() || !host::stderr_is_terminal()) return host::stderr_log_sink();
+Result<host::NodeLog> open_log(const Settings& settings) {
+  if (settings.local_dir.empty() || !host::stderr_is_terminal()) return host::open_node_log("");
   const std::string path = host::absolute_path(local_data_dir(settings)) + ".log";
   say("Log    " + path + "\n");
-  return host::file_log_sink(path);
+  return host::open_node_log(path);
 }
 
 // The admin commands find the keys of a node that has joined where they find a founder's.
@@ -209,9 +209,10 @@ int run_daemon(const Settings& settings) {
   // Nobody has seen the keys before the first start that went well.
   const bool first = local && !host::is_file(settings.data_dir + "/superblock");
   node::Hooks hooks;
-  auto sink = log_sink(settings);
-  if (!sink.ok()) return complain(sink.status());
-  hooks.log = std::move(*sink);
+  auto opened = open_log(settings);
+  if (!opened.ok()) return complain(opened.status());
+  hooks.log = std::move(opened->sink);
+  hooks.dropped_log_lines = std::move(opened->dropped_lines);
   hooks.version = kVersion;
   hooks.read_file = host::read_configured_file;
   hooks.open_file = host::open_file;

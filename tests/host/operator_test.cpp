@@ -86,9 +86,9 @@ TEST(Operator, TheLogFileIsAppendedTo) {
   const test::TempDir directory;
   const std::string path = directory.path() + "/log";
   for (const char* line : {"one", "two"}) {
-    const auto sink = file_log_sink(path);
-    ASSERT_TRUE(sink.ok());
-    (*sink)(observe::Level::kInfo, line);
+    const auto log = open_node_log(path);
+    ASSERT_TRUE(log.ok());
+    log->sink(observe::Level::kInfo, line);
   }
   EXPECT_EQ(*read_file(path), "one\ntwo\n");
 }
