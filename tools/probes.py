@@ -31,7 +31,7 @@ RARE = {
     "buggify.remote.few_versions", "buggify.remote.short_scan_pages", "buggify.tier.small_parts",
     "replication.failed", "replication.gap", "replication.top_restored", "replication.deleted_during_copy",
     "replication.doubt_checked", "buggify.remote.few_doubts", "site.lost_without_feed",
-    "replication.rechecked",
+    "replication.rechecked", "files.faulty", "files.restored", "sim.file_returned",
     # No seed is known to reach these two; only tests/clients/site_forks_test.py tests them.
     "site.body_of_other_site", "site.rights_outdated",
     "disk.store_stalls_a_leader", "sim.address_reused", "sim.displaced_node_removed",

@@ -80,7 +80,8 @@ bool is_of_rocksdb(const std::string& name) {
          name.ends_with(".log") || name.ends_with(".dbtmp");
 }
 
-std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
+std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk,
+                         const std::set<std::string>& taken_away) {
   std::set<std::string> top = {"superblock", "hardstate.a", "hardstate.b", "wal"};
   if (parts.data->kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
   if (parts.data->kv->durable()) top.insert({"drives", "drives.new"});
@@ -103,6 +104,7 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk) {
   for (const DirEntry& file : files_in(disk, "segments")) {
     if (known.erase("segments/" + file.name) == 0) return no_owner_for("segments", file);
   }
+  std::erase_if(known, [&](const std::string& path) { return taken_away.contains(path); });
   return known.empty() ? "" : "no file for " + *known.begin();
 }
 
@@ -147,7 +149,7 @@ Result<std::string> DiskOwners::unowned_body_file(const kv::View& view, const Si
 
 std::string DiskOwners::find_unowned(node::Node::Parts& parts, const SimDisk& disk,
                                      const std::optional<std::set<uint64_t>>& recorded) const {
-  Result<std::string> found = unowned_file(parts, disk);
+  Result<std::string> found = unowned_file(parts, disk, taken_away_);
   const auto view = parts.data->kv->snapshot(kv::Access::kBlocking);
   if (found->empty()) found = unowned_row(parts, *view, recorded);
   if (found.ok() && found->empty() && parts.config.kv_engine == "file")

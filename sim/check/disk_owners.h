@@ -28,6 +28,9 @@ class DiskOwners {
   // outlive the result.
   std::unique_ptr<kv::Kv> watch(std::unique_ptr<kv::Kv> store);
 
+  // The node may go on listing this file, which a fault has removed, until it frees its space.
+  void taken_away(const std::string& path) { taken_away_.insert(path); }
+
   // The first row or file without an owner; empty if there is none, or if rows are damaged. Blocks
   // for the disk. `recorded`: see shard::check_row_owners().
   std::string find_unowned(node::Node::Parts& parts, const SimDisk& disk,
@@ -37,6 +40,7 @@ class DiskOwners {
   Result<std::string> unowned_body_file(const kv::View& view, const SimDisk& disk) const;
 
   std::set<std::string> removed_;  // keys of pieces
+  std::set<std::string> taken_away_;
 };
 
 }  // namespace drumlin::sim

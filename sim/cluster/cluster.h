@@ -120,6 +120,10 @@ class Cluster {
     raft_.damaged(NodeId(node));
   }
 
+  // A fault has removed this file from the node's system drive.
+  void file_taken_away(uint32_t node, const std::string& path) {
+    slots_.at(node - 1)->owners.taken_away(path);
+  }
   bool is_damaged(uint32_t node) const { return slots_.at(node - 1)->damaged; }
 
   // It has exited because of that damage, and has not taken part since.

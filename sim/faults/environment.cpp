@@ -136,7 +136,7 @@ bool EnvironmentFaults::strike_disk(const Fault& fault, Machine& machine) {
       machine.disk().stall_until(world_.now() + ms(fault.b));
       return true;
     case FaultKind::kRot:
-      rot(machine, fault);
+      fault.d == 0 ? rot(machine, fault) : file_loss_.strike(fault);
       return true;
     default:
       return false;

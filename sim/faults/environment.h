@@ -8,6 +8,7 @@
 #include <set>
 
 #include "sim/cluster/cluster.h"
+#include "sim/faults/file_loss.h"
 #include "sim/plan/plan.h"
 #include "sim/runtime/world.h"
 
@@ -47,6 +48,7 @@ class EnvironmentFaults {
   World& world_;
   const Plan& plan_;
   Cluster& cluster_;
+  FileLoss file_loss_{world_, plan_, cluster_};
   bool rotten_twins_ = false;  // a file with two copies, or with copies inside, was hit
   Rng clocks_;
   bool clocks_corrected_ = false;

@@ -82,6 +82,8 @@ class FaultDrawer {
       : rng_(rng),
         room_(rng.stream("room")),
         bits_(rng.stream("bits")),
+        files_(rng.stream("files")),
+        loses_files_(files_.chance(1, 2)),
         scenario_(scenario),
         plan_(plan) {}
 
@@ -150,6 +152,20 @@ class FaultDrawer {
   // For a `b` that is drawn too: compilers evaluate the arguments of one call in different orders.
   void put_on_any_node(uint32_t at, FaultKind kind, int64_t b, int64_t c = 0) {
     put(at, kind, node(), b, c);
+  }
+
+  // Changes the form of the last fault, a `rot`. Files mostly go while their node is down.
+  void strike_whole_files(uint32_t away) {
+    plan_.faults.back().d = static_cast<int64_t>(files_.between(1, 3));
+    if (files_.chance(1, 2)) plan_.faults.back().c = 1000;
+    const uint32_t at = plan_.faults.back().at_ms;
+    const bool may_crash = std::ranges::any_of(families_, [](const Weighted& family) {
+      return family.kind == FaultKind::kCrash || family.kind == FaultKind::kPower;
+    });
+    if (!may_crash || at < 300 || files_.chance(1, 4)) return;
+    const bool has_power = std::ranges::count(families_, FaultKind::kPower, &Weighted::kind) > 0;
+    put(at - 300, has_power ? FaultKind::kPower : FaultKind::kCrash, rotten_, 1);
+    put(at + away, FaultKind::kRestart, rotten_);
   }
 
   // A node whose clock is more than 15 minutes off serves no client, so most errors are smaller,
@@ -280,6 +296,7 @@ class FaultDrawer {
         if (rotten_ != 0) {
           put(at, kind, rotten_, static_cast<int64_t>(rng_.below(1'000'000)),
               static_cast<int64_t>(bits_.log_uniform(1, 40)));
+          if (loses_files_) strike_whole_files(away);
         }
         break;
       case FaultKind::kRollback:
@@ -325,6 +342,8 @@ class FaultDrawer {
   Rng rng_;
   Rng room_;
   Rng bits_;  // that rot
+  Rng files_;
+  const bool loses_files_;  // `rot` strikes whole files
   const Scenario& scenario_;
   Plan& plan_;
   uint32_t rotten_ = 0;   // 0: none

@@ -184,6 +184,14 @@ inline constexpr int64_t kLongStallMs = 30'000;
 std::string_view word_of(OpKind kind);
 std::string_view word_of(FaultKind kind);
 
+// The number d of FaultKind::kRot. Other forms than the first strike c files of segments/ or bodies/.
+enum class RotForm : uint8_t {
+  kFlipBits,
+  kRemove,
+  kTruncate,
+  kMoveAway,  // segments return when the node has run without them, and is down again
+};
+
 struct Fault {
   uint32_t at_ms = 0;
   FaultKind kind = FaultKind::kHeal;

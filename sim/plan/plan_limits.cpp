@@ -44,7 +44,6 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kSyncError:
     case FaultKind::kFull:
     case FaultKind::kStall:
-    case FaultKind::kRot:
     case FaultKind::kImage:
     case FaultKind::kRollback:
     case FaultKind::kReplace:
@@ -81,6 +80,8 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kFirewall:
     case FaultKind::kDeleteFiles:
       return node(fault.a) && plan.oracle != 0 && fault.c <= 1000;
+    case FaultKind::kRot:
+      return node(fault.a) && fault.d <= static_cast<int64_t>(RotForm::kMoveAway);
     case FaultKind::kRotFiles:
       return node(fault.a) && fault.c <= 1000;
     case FaultKind::kCoding:

@@ -138,6 +138,22 @@ BodyFiles::Lack BodyFiles::lacking(const FileId& id, const Content& content) {
   return out;
 }
 
+// A listing that has failed for another reason changes nothing.
+void BodyFiles::note_forbidden(DriveEntry& drive, uint32_t shard,
+                               const Result<std::vector<DirEntry>>& entries) {
+  constexpr size_t kMaxPaths = 4;
+  if (!entries.ok() && !entries.is(Code::kPermissionDenied) && !entries.is(Code::kNotFound)) return;
+  const std::string directory = directory_of(shard);
+  drive.forbidden.erase(shard);
+  if (entries.is(Code::kPermissionDenied)) drive.forbidden[shard] = {directory};
+  if (!entries.ok()) return;
+  for (const DirEntry& each : *entries) {
+    if (each.readable || !FileId::of_name(shard, each.name)) continue;
+    std::vector<std::string>& paths = drive.forbidden[shard];
+    if (paths.size() < kMaxPaths) paths.push_back(directory + "/" + each.name);
+  }
+}
+
 Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const DrivePtr& drive) {
   const auto read = [shard](BlockingDisk& disk) -> Result<std::vector<DirEntry>> {
     auto first = disk.list(directory_of(shard));
@@ -147,6 +163,7 @@ Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const Dri
     return Status(Code::kCorrupt, second.status().message());
   };
   const auto entries = run_on(drive, read, DriveQueue::Length::kLong);
+  note_forbidden(*drive, shard, entries);
   std::vector<Listed> out;
   if (entries.is(Code::kNotFound)) return out;
   if (entries.is(Code::kCorrupt)) drives_.note_unlistable(drive, entries.status());

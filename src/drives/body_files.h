@@ -103,6 +103,8 @@ class BodyFiles {
   using PartialPtr = std::shared_ptr<Partial>;
   void on_drives_changed();
   void note_damage(const FileId& id, const DriveEntry& drive, const Status& why);
+  static void note_forbidden(DriveEntry& drive, uint32_t shard,
+                             const Result<std::vector<DirEntry>>& entries);
   Status prepare(const DrivePtr& drive, uint32_t shard);
   Result<OpenBodyFile> open_on(const DrivePtr& drive, const FileId& id);
   Result<OpenBodyFile> open(const FileId& id, const DrivePtr& except = nullptr);

@@ -145,6 +145,7 @@ DiskSpace DriveSet::data_space() const {
     out.free_bytes +=
         drive->space.free_bytes - std::min(drive->space.free_bytes, reserve_of(*drive));
     out.total_bytes += drive->space.total_bytes;
+    out.limited_by_inodes = out.limited_by_inodes || drive->space.limited_by_inodes;
   }
   return out;
 }

@@ -49,6 +49,9 @@ struct DriveEntry {
   bool watched = false;         // a look at it is in progress
   std::set<uint32_t> prepared;  // shards whose directories were synced since it was mounted
   bool unlistable = false;      // it has been logged that a directory cannot be read
+  // By shard, as of its last listing: the paths that this process may not read, up to a limit.
+  std::map<uint32_t, std::vector<std::string>> forbidden = {};
+  uint64_t other_node = 0;  // of a missing drive: the label at its path is of that node; 0: of none
 
   bool is_system() const { return path.empty(); }
   State state() const;

@@ -219,7 +219,15 @@ Status DriveSet::take_over(Mounted& mounted, const std::string& path, const Chec
 Status DriveSet::attach(const std::string& path, Accept accept, const CheckFiles& adopt) {
   if (!queue_at_[path].expired())
     return {Code::kUnavailable, path + " is busy, or does not respond"};
-  DRUMLIN_ASSIGN(Mounted mounted, mount(path));
+  Result<Mounted> found_there = mount(path);
+  const bool has_label = found_there.ok() && found_there->label;
+  for (const DrivePtr& drive : drives_) {
+    if (drive->path != path) continue;
+    const bool is_of_other = has_label && found_there->label->incarnation != options_.incarnation &&
+                             found_there->label->id != drive->id;
+    drive->other_node = is_of_other ? found_there->label->node : 0;
+  }
+  DRUMLIN_ASSIGN(Mounted mounted, std::move(found_there));
   if (!mounted.label && !mounted.has_bodies && accept != Accept::kEmpty) {
     return refusal(fmt::format(
         "{0} has no label: mount its drive, or run `drumlin admin drive add {0}`", path));

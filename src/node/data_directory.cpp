@@ -48,8 +48,9 @@ Status DataDirectory::open_or_rebuild_kv() {
 }
 
 Status DataDirectory::open_kv(bool set_aside) {
+  const uint64_t boot = superblock == nullptr ? 1 : superblock->get().boot_counter + 1;
   DRUMLIN_ASSIGN(static_cast<Storage&>(*this),
-                 open_storage(runtime_, observer_.metrics, config_, hooks_, set_aside));
+                 open_storage(runtime_, observer_.metrics, config_, hooks_, set_aside, boot));
   return {};
 }
 

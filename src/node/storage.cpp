@@ -41,8 +41,9 @@ bool is_fitted_to(uint64_t reserve) {
 
 Result<std::shared_ptr<bodies::SegmentValues>> open_segments(Runtime& runtime, BlockingDisk& disk,
                                                              observe::Metrics& metrics,
-                                                             const Config& config) {
+                                                             const Config& config, uint64_t boot) {
   bodies::Segments::Options files;
+  files.boot = boot;
   files.directory = "segments";
   files.segment_bytes = config.segment_bytes;
   files.salt = runtime.random().stream("segments").next();
@@ -86,10 +87,10 @@ bodies::SeparatedOptions separated_options(const Config& config, const Storage& 
 
 // Blocks.
 Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const Config& config,
-                             const Hooks& hooks, bool set_aside) {
+                             const Hooks& hooks, bool set_aside, uint64_t boot) {
   BlockingDisk& disk = runtime.disk().blocking();
   Storage out;
-  DRUMLIN_TRY(open_values(runtime, disk, metrics, config, out));
+  DRUMLIN_TRY(open_values(runtime, disk, metrics, config, out, boot));
   DRUMLIN_ASSIGN(out.quarantine, salvage::Quarantine::open(disk, set_aside, out.values));
   kv::RocksOptions options;
   options.path = config.kv_path;
@@ -131,9 +132,9 @@ Status fit_sizes_to_reserve(Runtime& runtime, Config& config) {
 }
 
 Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metrics,
-                   const Config& config, Storage& out) {
+                   const Config& config, Storage& out, uint64_t boot) {
   if (config.kv_engine == "segment") {
-    DRUMLIN_ASSIGN(out.segments, open_segments(runtime, disk, metrics, config));
+    DRUMLIN_ASSIGN(out.segments, open_segments(runtime, disk, metrics, config, boot));
     out.values = out.segments;
   } else if (config.kv_engine == "file") {
     DRUMLIN_ASSIGN(out.values, open_files(runtime, disk, config));
@@ -142,10 +143,10 @@ Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metri
 }
 
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,
-                             const Hooks& hooks, bool set_aside) {
+                             const Hooks& hooks, bool set_aside, uint64_t boot) {
   if (config.kv_engine == "memory") return Storage{kv::make_memory(), nullptr, nullptr, nullptr};
-  Result<Storage> opened =
-      runtime.offload([&] { return open_on_disk(runtime, metrics, config, hooks, set_aside); });
+  Result<Storage> opened = runtime.offload(
+      [&] { return open_on_disk(runtime, metrics, config, hooks, set_aside, boot); });
   if (!opened.ok()) {
     return opened.status().with_context("key-value store in " + config.kv_path);
   }

@@ -28,12 +28,13 @@ struct Storage {
 Status fit_sizes_to_reserve(Runtime& runtime, Config& config);
 
 // `set_aside`: the present store goes into the quarantine, and an empty one is made. The files of
-// bodies are protected (completeness.h). Yields. kCorrupt, kUnsupported, kIo, ...
+// bodies are protected (completeness.h). `boot`: the counter of this start. Yields.
+// kCorrupt, kUnsupported, kIo, ...
 Result<Storage> open_storage(Runtime& runtime, observe::Metrics& metrics, const Config& config,
-                             const Hooks& hooks, bool set_aside);
+                             const Hooks& hooks, bool set_aside, uint64_t boot);
 
 // Opens only `values` and `segments`, on any disk. Blocks.
 Status open_values(Runtime& runtime, BlockingDisk& disk, observe::Metrics& metrics,
-                   const Config& config, Storage& out);
+                   const Config& config, Storage& out, uint64_t boot = 0);
 
 }  // namespace drumlin::node

@@ -44,7 +44,8 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       collector_(services, groups_, upkeep_, chunks_, proof_),
       eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, collector_),
       scrub_(services, groups_, repair_),
-      verifier_(services, groups_, upkeep_, repair_, scrub_, stopping_),
+      file_checker_(services, space_, repair_),
+      verifier_(services, groups_, upkeep_, repair_, scrub_, file_checker_, stopping_),
       receipts_(services, outbox_),
       requests_(services, groups_, space_, health_, repair_, receipts_),
       inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_,
@@ -91,6 +92,7 @@ void ReplicaSet::start() {
   services_.runtime.spawn("leftovers", [this] { leftovers_.run(stopping_); });
   services_.runtime.spawn("repair", [this] { repair_.run(stopping_); });
   services_.runtime.spawn("scrub", [this] { scrub_.run(stopping_); });
+  services_.runtime.spawn("check files", [this] { file_checker_.run(stopping_); });
   services_.runtime.spawn("space", [this] { space_.run(stopping_); });
   collector_.drives_changed();
   services_.runtime.spawn("collector", [this] { collector_.run(stopping_); });

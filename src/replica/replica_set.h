@@ -53,6 +53,7 @@
 #include "replica/leader_balancer.h"
 #include "replica/local_replicas.h"
 #include "replica/members/eviction.h"
+#include "replica/repair/file_checker.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
 #include "replica/repair/verifier.h"
@@ -230,6 +231,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Collector collector_;
   Eviction eviction_;
   Scrub scrub_;
+  FileChecker file_checker_;
   Verifier verifier_;
   std::map<NodeId, Semaphore> snapshot_turns_;
   Receipts receipts_;

@@ -40,12 +40,15 @@ struct DirEntry {
   std::string name;
   bool is_directory = false;
   uint64_t size_bytes = 0;
+  bool readable = true;  // false: its owner and mode forbid this process to read it
 };
 
 // Of the file system below the data directory.
 struct DiskSpace {
   uint64_t free_bytes = 0;  // that this process may take
   uint64_t total_bytes = 0;
+  // `free_bytes` is lower than the free blocks, because a smaller share of the inodes is left.
+  bool limited_by_inodes = false;
 };
 
 // The calls of a file. Positions and sizes are in bytes. Calls of several threads may overlap if they touch different

@@ -82,7 +82,10 @@ ANSWER(Verification, "",
   ADDED(uint64_t, degraded_bodies,
     "Others that lack a fragment elsewhere, or have one on a node that is down.")
   ADDED(Strings, unchecked, "What could not be checked, and why.")
-  ADDED(Strings, damaged_objects, "Those that could not be repaired."))
+  ADDED(Strings, damaged_objects, "Those that could not be repaired.")
+  OPTIONAL(Strings, missing_files,
+    "The first files of bodies that are missing here, or shorter than their contents.")
+  OPTIONAL(Strings, unreadable_files, "The first ones that the node may not read."))
 
 ANSWER(Segment, "",
   MEMBER(std::string, file)

@@ -6,6 +6,7 @@
 #include "base/hash/digest.h"
 #include "bodies/separated/separated_kv.h"
 #include "kv/memory/memory.h"
+#include "tests/bodies/file_pass.h"
 #include "tests/bodies/memory_disk.h"
 
 namespace drumlin::bodies {
@@ -98,6 +99,23 @@ TEST_F(Files, HoldTheBytesOfABodyAndNothingElse) {
   EXPECT_EQ(there(), (There{{"bodies/_/7.4711", "abcdefghijklm"}, {"bodies/_/7.4712", ""}}));
   EXPECT_EQ(kv->snapshot(Access::kBlocking)->get("4711/1").value(), "H1klm");
   EXPECT_TRUE(kv->get("4711/1").is(Code::kWouldBlock));
+}
+
+TEST_F(Files, ThatAreMissingShortOrUnreadableAreFound) {
+  using Fault = FilePass::Fault;
+  for (int n = 0; n < 1500; ++n)
+    ASSERT_TRUE(put(std::to_string(n) + "/0", "H0abcdefghij").ok());
+  ASSERT_TRUE(put("998/1", "H1klm").ok());
+  EXPECT_EQ(FilePass(*kv).faults, FilePass::Faults());
+  disk.files.erase("bodies/_/7.1");
+  disk.files.at("bodies/_/7.998")->pop_back();
+  disk.forbidden = "bodies/_/7.999";
+  const FilePass pass(*kv);
+  EXPECT_EQ(pass.faults, (FilePass::Faults{{"bodies/_/7.1", Fault::kMissing},
+                                           {"bodies/_/7.998", Fault::kShort},
+                                           {"bodies/_/7.999", Fault::kUnreadable}}));
+  EXPECT_EQ(pass.lost, (FilePass::Keys{"1/0", "998/1"}));
+  EXPECT_EQ(pass.steps, 2U);
 }
 
 // With `ls`, and without a look into the kv.

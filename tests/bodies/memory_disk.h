@@ -66,6 +66,7 @@ class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
     if (!there && (mode == OpenMode::kRead || mode == OpenMode::kReadWrite)) {
       return Status(Code::kNotFound, "not there");
     }
+    if (path == forbidden) return Status(Code::kPermissionDenied, "not ours");
     Bytes& bytes = files[std::string(path)];
     if (!bytes) bytes = std::make_shared<std::string>();
     return std::unique_ptr<BlockingFile>(std::make_unique<MemoryFile>(bytes, *this));
@@ -93,14 +94,15 @@ class MemoryDisk final : public BlockingDisk, public MemoryFile::Ways {
       const std::string entry = rest.substr(0, slash);
       if (!out.empty() && out.back().name == entry) continue;
       const bool is_directory = slash != std::string::npos;
-      out.push_back({entry, is_directory, is_directory ? 0 : bytes->size()});
+      out.push_back({entry, is_directory, is_directory ? 0 : bytes->size(), name != forbidden});
     }
     return out;
   }
   Result<DiskSpace> space() override { return DiskSpace{free_bytes, 0}; }
 
   std::map<std::string, Bytes> files;
-  std::string stays;  // a file that cannot be removed
+  std::string stays;               // a file that cannot be removed
+  std::string forbidden = "none";  // one that cannot be opened
   uint64_t free_bytes = 0;
   bool links = true;
   size_t opened = 0;  // calls of open()

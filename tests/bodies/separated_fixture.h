@@ -27,6 +27,7 @@ class Separated : public testing::Test {
     options.segment_bytes = 10'000;
     options.salt = ++openings;
     options.most_open = 3;
+    options.boot = boot;
     auto opened = Segments::open(disk, options);
     ASSERT_TRUE(opened.ok()) << opened.status().to_string();
     SegmentValues::Options how;
@@ -97,6 +98,7 @@ class Separated : public testing::Test {
   std::function<void()> below_on_snapshot;
   decltype(SeparatedOptions::former_rows) former_rows;
   uint64_t openings = 0;
+  uint64_t boot = 0;
   uint32_t young_segments = 0;
   uint64_t spare_bytes = 0;
   MemoryDisk disk;

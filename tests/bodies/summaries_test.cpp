@@ -234,14 +234,14 @@ TEST_F(Summarized, FreeingReadsRowsInProportionToWhatItFrees) {
   }
 }
 
-TEST_F(Summarized, AStartOpensOneFileAndReadsOneRowForEachSegment) {
+TEST_F(Summarized, AStartOpensOneFileAndReadsAHeadAndAnEndForEachSegment) {
   constexpr uint64_t kSegments = 50;
   put(0, kSegments * kInSegment);
   disk.opened = store.rows_read = 0;
   flush_and_restart();
   tidy();
   EXPECT_EQ(disk.opened, 1u);
-  EXPECT_LE(store.rows_read, kSegments + 1);
+  EXPECT_LE(store.rows_read, 2 * (kSegments + 1));
   for (const auto& segment : values->report().segments)
     EXPECT_GT(segment.live_bytes.value_or(0), segment.bytes * 9 / 10);
 }

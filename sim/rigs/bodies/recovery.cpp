@@ -140,7 +140,10 @@ void BodyHarness::check_nothing_left() {
   ++checks_;
   const auto files = node_.files();
   const DurableKv::Rows& rows = node_.below().rows();
-  if (files.empty() && rows.lower_bound(bodies::Values::kOwnKeys) != rows.end())
+  // The mark stays for ever, so that no number of a segment is used twice.
+  const auto is_of_summary = [](const auto& row) { return row.first != bodies::key_of_mark(); };
+  if (files.empty() &&
+      std::any_of(rows.lower_bound(bodies::Values::kOwnKeys), rows.end(), is_of_summary))
     throw NoProgress("there are no segments, and still rows of summaries");
   if (files.empty()) return;
   throw NoProgress("there are no bodies, and still " + std::to_string(files.size()) +

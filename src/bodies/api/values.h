@@ -59,7 +59,7 @@ class Values {
     }
   };
 
-  // Access to the kv with the rows, for tidy().
+  // Access to the kv with the rows, for tidy() and check_files().
   class Rows {
    public:
     virtual ~Rows() = default;
@@ -110,6 +110,8 @@ class Values {
   // the removal of its row is durable in the kv, and while no reader has it.
   virtual bool untidy(bool tight) const = 0;
   virtual Status tidy(Rows& rows) = 0;
+  // See kv::Upkeep. May run at the same time as tidy().
+  virtual Result<kv::FileFindings> check_files(bool begins, Rows& rows) = 0;
   // While this is on, files that existed when the engine was opened stay although no row refers to
   // them: the kv may have lost their rows. Off at first.
   virtual void protect_old_files(bool on) = 0;

@@ -125,6 +125,11 @@ Result<std::string> read_value(BlockingDisk& disk, const std::string& directory,
   return value;
 }
 
+Result<uint64_t> size_of(BlockingDisk& disk, const std::string& path) {
+  DRUMLIN_ASSIGN(const auto file, disk.open(path, OpenMode::kRead));
+  return file->size();
+}
+
 }  // namespace
 
 class FileValues::OpenReader final : public Values::Reader {
@@ -409,6 +414,42 @@ Status FileValues::tidy(Rows& rows) {
   if (sweep_due()) return sweep(rows);
   if (may_remove()) return remove_gone();
   return untidy(/*tight=*/true) ? end_files(rows) : Status();
+}
+
+Result<kv::FileFindings> FileValues::check_files(bool begins, Rows& rows) {
+  using Fault = kv::FileFindings::Fault;
+  constexpr size_t kMaxRows = 1024;
+  if (begins) check_from_.clear();
+  std::unique_ptr<kv::View> view;
+  const auto keeps_files = reader([&] { view = rows.snapshot(); });
+  kv::FileFindings out;
+  std::string path;
+  Result<uint64_t> size = uint64_t{0};
+  const auto cursor = view->cursor(check_from_, {});
+  for (size_t n = 0; cursor->valid() && n < kMaxRows; cursor->next(), ++n) {
+    const std::optional<Row> row = decode(cursor->value());
+    if (!row) continue;
+    if (std::string next = full(row->path); next != path) {
+      path = std::move(next);
+      size = size_of(disk_, path);
+    }
+    Fault fault = Fault::kShort;
+    if (size.is(Code::kNotFound)) {
+      fault = Fault::kMissing;
+    } else if (size.is(Code::kPermissionDenied)) {
+      fault = Fault::kUnreadable;
+    } else if (!size.ok()) {
+      return size.status();
+    } else if (*size >= row->offset + row->length - row->head.size()) {
+      continue;
+    }
+    if (out.files.empty() || out.files.back().path != path) out.files.push_back({path, fault});
+    if (fault != Fault::kUnreadable) out.lost_keys.emplace_back(cursor->key());
+  }
+  DRUMLIN_TRY(cursor->status());
+  out.done = !cursor->valid();
+  check_from_ = out.done ? std::string_view() : cursor->key();
+  return out;
 }
 
 // After a start, removes files whose rows were lost in a crash or removed before it. One directory

@@ -59,6 +59,8 @@ class FileValues final : public Values {
   std::shared_ptr<const Reader> reader(const std::function<void()>& meanwhile) const override;
   bool untidy(bool tight) const override;
   Status tidy(Rows& rows) override;
+  // Reads all rows, and opens each file.
+  Result<kv::FileFindings> check_files(bool begins, Rows& rows) override;
   void protect_old_files(bool on) override { protecting_ = on; }
 
  private:
@@ -128,6 +130,7 @@ class FileValues final : public Values {
   std::atomic<uint64_t> lost_bytes_ = 0;
   std::atomic<bool> swept_ = false;
   std::atomic<bool> protecting_ = false;
+  std::string check_from_;                 // used by check_files()
   std::optional<Sweep> sweep_;             // used by tidy()
   std::deque<PendingRemoval> gone_;        // used by tidy()
   std::atomic<uint64_t> oldest_gone_ = 0;  // 0: none

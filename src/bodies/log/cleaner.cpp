@@ -47,7 +47,7 @@ bool Cleaner::untidy(bool tight) const {
   if (!tight) looked_tight_ = false;
   if (tight && !looked_tight_) return true;
   if (busy_ || asked_ || (was_tight_ && (!counted_all_ || skipped_young_)) ||
-      (skipped_old_ && !protecting_))
+      (skipped_old_ && !protecting_) || summaries_.has_leftovers())
     return true;
   // Files of the log bring waste although no row was removed.
   if (tight && segments_.links() != links_at_look_) return true;

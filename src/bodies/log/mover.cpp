@@ -18,6 +18,7 @@ Result<Mover::Outcome> Mover::move_some(uint32_t segment, std::string& from, Val
       rows.damaged(row.key);
       return Outcome::kDamaged;
     }
+    if (data.is(Code::kPermissionDenied)) return Outcome::kDamaged;  // SegmentCheck reports it
     DRUMLIN_TRY(data.status());
     bytes += data->size();
     moving.push_back({std::move(row), std::move(*data)});

@@ -40,15 +40,19 @@ void OpenFiles::close_written(SegmentFile& segment) {
   if (!segment.removed_) file = std::move(segment.file_);
 }
 
+void OpenFiles::keep_open(SegmentFile& segment) {
+  const FlagLock lock(segment.changing_);
+  if (segment.file_ != nullptr) segment.removed_ = true;
+}
+
 Status OpenFiles::remove(const std::shared_ptr<SegmentFile>& segment) {
   {
     const FlagLock lock(segment->changing_);
     segment->removed_ = true;
   }
-  // The segment may have been removed already.
-  if (const auto file = get(segment, kv::Access::kBlocking); !file.is(Code::kNotFound)) {
-    DRUMLIN_TRY(file.status());
-  }
+  // The segment may have been removed already. If it is forbidden, no reader can use it anyway.
+  const auto file = get(segment, kv::Access::kBlocking);
+  if (!file.is(Code::kNotFound) && !file.is(Code::kPermissionDenied)) DRUMLIN_TRY(file.status());
   const Status removed = disk_.remove(segment->path);
   return removed.is(Code::kNotFound) ? Status() : removed;
 }

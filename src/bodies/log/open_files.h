@@ -48,6 +48,8 @@ class OpenFiles {
   // Closes the writable descriptor of a segment that is complete and synced. XFS keeps the blocks
   // that it has allocated beyond the end of a growing file until then.
   void close_written(SegmentFile& segment);
+  // If the segment is open, it stays so: it may have lost its name, and could not be opened again.
+  static void keep_open(SegmentFile& segment);
   // Removes the segment from the disk. Callers that have it can still read it.
   Status remove(const std::shared_ptr<SegmentFile>& segment);
 

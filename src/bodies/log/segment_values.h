@@ -13,6 +13,7 @@
 #include "bodies/api/values.h"
 #include "bodies/log/cleaner.h"
 #include "bodies/log/compress.h"
+#include "bodies/log/segment_check.h"
 #include "bodies/log/segments.h"
 #include "bodies/log/summaries.h"
 #include "observe/metrics.h"
@@ -47,6 +48,9 @@ class SegmentValues final : public Values {
   std::shared_ptr<const Reader> reader(const std::function<void()>& meanwhile) const override;
   bool untidy(bool tight) const override { return cleaner_.untidy(tight); }
   Status tidy(Rows& rows) override { return cleaner_.tidy(rows); }
+  Result<kv::FileFindings> check_files(bool begins, Rows& rows) override {
+    return check_.step(begins, rows);
+  }
   void protect_old_files(bool on) override { cleaner_.protect_old_files(on); }
 
   // For `admin`: see Cleaner.
@@ -71,6 +75,7 @@ class SegmentValues final : public Values {
   const Options options_;
   Summaries summaries_;
   Cleaner cleaner_;
+  SegmentCheck check_{*segments_, summaries_};
   observe::Counter& bytes_;
   observe::Counter& stored_;
   observe::Counter& in_log_;

@@ -17,6 +17,10 @@ constexpr std::string_view kLogSuffix = ".wal";
 // Shards apply entries of the log's last file while others are still in the one before.
 constexpr size_t kMaxBorrowed = 2;
 constexpr size_t kDigits = 8;
+// More files than a node begins between two flushes of the kv.
+constexpr uint64_t kNumbersPerBoot = 1024;
+// A node that starts again and again without writing must not use up the numbers.
+constexpr uint64_t kMaxSkippedBoots = 1 << 14;
 // Copying more than this would block the reactor too long; this much takes 100 us.
 constexpr size_t kMostAtOnce = 256 * 1024;
 
@@ -52,31 +56,69 @@ Result<std::unique_ptr<Segments>> Segments::open(BlockingDisk& disk, Options opt
   return out;
 }
 
+Result<std::map<uint32_t, DirEntry>> Segments::list() const {
+  std::map<uint32_t, DirEntry> out;
+  Result<std::vector<DirEntry>> entries = disk_.list(options_.directory);
+  if (entries.is(Code::kNotFound)) return out;
+  DRUMLIN_TRY(entries.status());
+  for (DirEntry& entry : *entries) {
+    const auto number = parse_name(entry.name);
+    if (number && !entry.is_directory) out[*number] = std::move(entry);
+  }
+  return out;
+}
+
+std::string Segments::path_of(const Place& place) const {
+  return options_.directory + "/" + name_of(place.segment, place.in_log);
+}
+
+std::shared_ptr<SegmentFile> Segments::file_for(uint32_t number, const DirEntry& entry) const {
+  auto file = std::make_shared<SegmentFile>();
+  file->header.number = number;
+  file->path = options_.directory + "/" + entry.name;
+  file->of_log = entry.name.ends_with(kLogSuffix);
+  file->bytes = file->synced = entry.size_bytes;
+  return file;
+}
+
+Status Segments::create_directory() {
+  DRUMLIN_TRY(disk_.create_dir(options_.directory));
+  return disk_.sync_dir("");
+}
+
 Status Segments::find() {
-  const std::string& directory = options_.directory;
-  DRUMLIN_TRY(disk_.create_dir(directory));
-  DRUMLIN_TRY(disk_.sync_dir(""));
-  DRUMLIN_ASSIGN(const std::vector<DirEntry> entries, disk_.list(directory));
+  DRUMLIN_TRY(create_directory());
+  DRUMLIN_ASSIGN(const auto entries, list());
   std::vector<std::shared_ptr<SegmentFile>> found;
   std::shared_ptr<SegmentFile> last_written;
-  for (const DirEntry& entry : entries) {
-    const auto number = parse_name(entry.name);
-    if (!number || entry.is_directory) continue;
-    const auto file = found.emplace_back(std::make_shared<SegmentFile>());
-    file->header.number = *number;
-    file->path = directory + "/" + entry.name;
-    file->of_log = entry.name.ends_with(kLogSuffix);
-    file->bytes = file->synced = entry.size_bytes;
+  for (const auto& [number, entry] : entries) {
+    const auto file = found.emplace_back(file_for(number, entry));
     written_ += entry.size_bytes;
-    newest_old_ = std::max(newest_old_, *number);
-    if (file->of_log) to_measure_ = {*number};
-    if (!file->of_log && entry.size_bytes > kFileHeaderBytes) last_written = file;
+    newest_ = newest_old_ = number;
+    if (file->of_log) to_measure_ = {number};
+    if (!file->of_log && entry.readable && entry.size_bytes > kFileHeaderBytes) last_written = file;
   }
   files_ = std::make_shared<Files>(found);
-  newest_ = newest_old_;
   next_ = newest_old_ + 1;
   // If a later release has written another format, the last file has it.
   return last_written == nullptr ? Status() : check_version(*last_written);
+}
+
+void Segments::continue_after(uint32_t highest, uint64_t boot) {
+  const FlagLock lock(appending_);
+  DRUMLIN_CHECK(newest_ == newest_old_, "a segment was begun before the summaries were read");
+  const uint64_t boots = std::min(options_.boot - std::min(options_.boot, boot), kMaxSkippedBoots);
+  newest_ = newest_old_ = std::max<uint32_t>(newest_old_, highest);
+  next_ = std::max(next_, static_cast<uint32_t>(highest + boots * kNumbersPerBoot + 1));
+}
+
+void Segments::reopen(uint32_t number, const DirEntry& entry, bool was_absent) {
+  std::shared_ptr<SegmentFile> file = file_for(number, entry);
+  const FlagLock lock(changing_);
+  const std::shared_ptr<SegmentFile> before = files_->find(number);
+  if (before == nullptr && !was_absent) return;
+  if (before != nullptr) file->header = before->header;
+  files_ = std::make_shared<Files>(files_->with(number, std::move(file)));
 }
 
 // Locations have checksums of their own, so a damaged header only prevents reading the segment
@@ -116,7 +158,12 @@ Status Segments::begin_file() {
   file->header = {next_, options_.salt ^ next_};
   file->path = options_.directory + "/" + name_of(next_, /*of_log=*/false);
   const std::string header = encode(file->header);
-  DRUMLIN_ASSIGN(last_file_, disk_.open(file->path, OpenMode::kCreate));
+  auto created = disk_.open(file->path, OpenMode::kCreate);
+  if (created.is(Code::kNotFound)) {  // somebody has moved the directory away
+    DRUMLIN_TRY(create_directory());
+    created = disk_.open(file->path, OpenMode::kCreate);
+  }
+  DRUMLIN_ASSIGN(last_file_, std::move(created));
   DRUMLIN_TRY(last_file_->write_at(0, header));
   DRUMLIN_TRY(disk_.sync_dir(options_.directory));
   file->bytes = header.size();
@@ -325,7 +372,8 @@ Status Segments::remove(std::span<const uint32_t> numbers) {
     DRUMLIN_TRY(open_.remove(file));
     set_file(number, nullptr);
   }
-  return numbers.empty() ? Status() : disk_.sync_dir(options_.directory);
+  const Status synced = numbers.empty() ? Status() : disk_.sync_dir(options_.directory);
+  return synced.is(Code::kNotFound) ? Status() : synced;
 }
 
 }  // namespace drumlin::bodies

@@ -38,6 +38,7 @@ class Segments {
     uint64_t segment_bytes = 256u << 20;  // a larger file gets no further records
     uint64_t salt = 0;                    // drawn at random for each opening
     size_t most_open = 128;               // number of open files: see OpenFiles
+    uint64_t boot = 0;                    // the node's boot counter: see continue_after()
   };
   // A caller that holds a file can read it even after its removal.
   using Files = FileTable;
@@ -50,6 +51,13 @@ class Segments {
 
   // `disk` must outlive it. Every error names the path.
   static Result<std::unique_ptr<Segments>> open(BlockingDisk& disk, Options options);
+
+  // Makes new files get numbers that no file has had, even one that is absent now: somebody may
+  // copy it back. `highest` is the last number that the kv has recorded, in that boot. A crash may
+  // have taken the records of further ones, so each boot since then has a range of its own. Call it
+  // before the first append() or borrow().
+  void continue_after(uint32_t highest, uint64_t boot);
+  uint64_t boot() const { return options_.boot; }
 
   // Appends the values in order; together at most 2 GiB.
   Status append(std::span<const Value> values, kv::Access access, std::vector<Place>& places);
@@ -65,9 +73,17 @@ class Segments {
   // A hash of the file's header, which tells it from other files that had its number. 0 if the
   // header cannot be read.
   uint64_t identify(uint32_t number) const;
-  // The highest number that a segment has had since the start, and the same at the start. 0: none.
+  // The highest number that a segment has had, and the same at the start. 0: none.
   uint32_t newest() const { return newest_; }
   uint32_t newest_old() const { return newest_old_; }
+
+  // The segments that the directory has now, by number.
+  Result<std::map<uint32_t, DirEntry>> list() const;
+  std::string path_of(const Place& place) const;
+  // Uses this listed file from now on, because it was absent at the start, or may have been replaced
+  // from outside. Unless `was_absent`, it does nothing if the segment has been removed meanwhile.
+  // REQUIRES: the segment is sealed and synced.
+  void reopen(uint32_t number, const DirEntry& entry, bool was_absent);
 
   // Returns the current files together with the result of `with`: no file is removed in between.
   template <typename With>
@@ -101,7 +117,9 @@ class Segments {
  private:
   Segments(BlockingDisk& disk, Options options)
       : disk_(disk), options_(std::move(options)), open_(disk, options_.most_open) {}
+  Status create_directory();
   Status find();
+  std::shared_ptr<SegmentFile> file_for(uint32_t number, const DirEntry& entry) const;
   Status check_version(const SegmentFile& file);
   Status begin_file();
   void end_file();
@@ -126,7 +144,7 @@ class Segments {
   std::map<std::string, std::shared_ptr<SegmentFile>, std::less<>> borrowed_;
   std::set<uint32_t> to_measure_;  // the newest link at the last measure_links(), and later ones
   uint32_t next_ = 1;
-  uint32_t newest_old_ = 0;
+  std::atomic<uint32_t> newest_old_ = 0;
   std::atomic<uint32_t> newest_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> links_ = 0;

@@ -34,24 +34,38 @@ Status Summaries::prepare(const kv::Kv& rows, Access access) {
 }
 
 Status Summaries::load(const kv::Kv& rows) {
-  DRUMLIN_ASSIGN(auto heads, read_heads(*rows.snapshot(Access::kBlocking)));
-  const std::vector<uint32_t> numbers = segments_.files()->numbers_after(0);
+  const auto view = rows.snapshot(Access::kBlocking);
+  DRUMLIN_ASSIGN(const auto heads, read_heads(*view));
+  DRUMLIN_ASSIGN(const auto ends, read_ends(*view));
+  DRUMLIN_ASSIGN(const NumberMark mark, read_mark(*view));
+  // Earlier releases write heads, but no mark.
+  segments_.continue_after(std::max(mark.highest, heads.empty() ? 0 : heads.rbegin()->first),
+                           mark.boot);
+  const Segments::Set files = segments_.files();
   const FlagLock lock(changing_);
-  for (const uint32_t number : numbers) {
+  for (const auto& [number, head] : heads) {
     Summary& summary = summaries_[number];
-    changed_.insert(number);
-    const auto head = heads.extract(number);
-    if (head.empty()) {
-      missing_.insert(number);
-      continue;
-    }
-    summary.identity = head.mapped().identity;
-    summary.live = summary.stored_live = static_cast<int64_t>(head.mapped().live_bytes);
+    summary.identity = head.identity;
+    summary.live = summary.stored_live = static_cast<int64_t>(head.live_bytes);
     summary.has_head = summary.estimated = true;
+    summary.absent = files->find(number) == nullptr;
+    if (summary.absent) leftovers_.insert(number);
     live_ += summary.live;
   }
-  for (const auto& [number, head] : heads)
-    leftovers_.insert(number);
+  for (const uint32_t number : files->numbers_after(0)) {
+    changed_.insert(number);
+    if (summaries_.try_emplace(number).second) missing_.insert(number);
+  }
+  for (const auto& [number, end] : ends) {
+    const auto found = summaries_.find(number);
+    if (found == summaries_.end()) {
+      leftovers_.insert(number);
+    } else if (Summary& summary = found->second;
+               summary.has_head && summary.identity == end.identity) {
+      summary.end = end.offset;
+      summary.knows_end = summary.stores_end = true;
+    }
+  }
   newest_ = segments_.newest_old();
   loaded_ = true;
   return {};
@@ -62,23 +76,37 @@ Status Summaries::update(kv::Kv& rows, Access access) {
   const uint32_t newest = segments_.newest();
   if (newest == newest_) return {};
   std::map<uint32_t, Summary> added;
-  kv::Batch heads;
-  for (const uint32_t number : segments_.files()->numbers_after(newest_)) {
+  std::map<bool, uint32_t> growing = growing_;
+  std::vector<uint32_t> ended;
+  kv::Batch batch;
+  const Segments::Set files = segments_.files();
+  for (const uint32_t number : files->numbers_after(newest_)) {
     Summary& summary = added[number];
     summary.identity = segments_.identify(number);
-    summary.has_head = summary.estimated = summary.verified = true;
-    put_head(number, {summary.identity, 0}, heads);
+    summary.has_head = summary.estimated = summary.verified = summary.knows_end = true;
+    put_head(number, {summary.identity, 0}, batch);
+    ended.push_back(std::exchange(growing[files->find(number)->of_log], number));
+  }
+  put_mark({newest, segments_.boot()}, batch);
+  {
+    const FlagLock lock(changing_);
+    for (const uint32_t number : ended) {
+      const auto summary = summaries_.find(number);
+      if (summary == summaries_.end()) continue;
+      put_end(number, {summary->second.identity, summary->second.end}, batch);
+      summary->second.stores_end = true;
+    }
   }
   // Without the log, each restart before the next flush would cost a walk. But a kv that cannot
   // write its log stops.
   const bool has_room = segments_.free_bytes() >= segments_.segment_bytes();
-  DRUMLIN_TRY(has_room ? rows.write_logged(heads) : rows.write(heads, Access::kBlocking));
+  DRUMLIN_TRY(has_room ? rows.write_logged(batch) : rows.write(batch, Access::kBlocking));
   newest_ = newest;
+  growing_ = std::move(growing);
   const FlagLock lock(changing_);
   for (const auto& [number, summary] : added) {
     summaries_.emplace(number, summary);
     changed_.insert(number);
-    leftovers_.erase(number);  // ranges of the former file do no harm, and go with this one
   }
   return {};
 }
@@ -92,14 +120,16 @@ Status Summaries::write(const kv::Batch& batch, std::span<const Row> leaving, kv
   for (const kv::Batch::Change& change : batch.changes()) {
     const auto place = place_put_by(change);
     if (!place) continue;
-    changes[place->segment] += static_cast<int64_t>(Row::bytes_in_segment(change.key, *place));
+    Change& added = changes[place->segment];
+    added.live += static_cast<int64_t>(Row::bytes_in_segment(change.key, *place));
+    added.end = std::max(added.end, Row::end_of(*place));
     RangeRow range(place->segment, change.key);
     if (noted_.contains(range.key) || !noted.insert(range.key).second) continue;
     ranges.put(range.key, std::move(range.value));
   }
   uint64_t lost = 0;
   for (const Row& row : leaving) {
-    changes[row.place.segment] -= static_cast<int64_t>(row.bytes());
+    changes[row.place.segment].live -= static_cast<int64_t>(row.bytes());
     lost += row.bytes();
   }
   const auto slack = static_cast<int64_t>(segments_.segment_bytes() / kPartOff);
@@ -110,7 +140,8 @@ Status Summaries::write(const kv::Batch& batch, std::span<const Row> leaving, kv
   return {};
 }
 
-// Writes both batches as one, with the heads that would be off by more than `slack`.
+// Writes both batches as one, with the heads that would be off by more than `slack`, and the stored
+// ends that move.
 Status Summaries::write_with(const kv::Batch& batch, kv::Batch own, const Changes& changes,
                              int64_t slack, kv::Kv& rows, Access access) {
   std::set<uint32_t> stored;
@@ -119,7 +150,9 @@ Status Summaries::write_with(const kv::Batch& batch, kv::Batch own, const Change
     for (const auto& [number, change] : changes) {
       const auto summary = summaries_.find(number);
       if (summary == summaries_.end() || !summary->second.has_head) continue;
-      const int64_t live = summary->second.live + change;
+      if (summary->second.stores_end && change.end > summary->second.end)
+        put_end(number, {summary->second.identity, change.end}, own);
+      const int64_t live = summary->second.live + change.live;
       if (std::abs(live - summary->second.stored_live) <= slack) continue;
       put_head(number, {summary->second.identity, at_least_zero(live)}, own);
       stored.insert(number);
@@ -135,9 +168,10 @@ Status Summaries::write_with(const kv::Batch& batch, kv::Batch own, const Change
   for (const auto& [number, change] : changes) {
     const auto summary = summaries_.find(number);
     if (summary == summaries_.end()) continue;
-    summary->second.live += change;
+    summary->second.live += change.live;
+    summary->second.end = std::max(summary->second.end, change.end);
     if (stored.contains(number)) summary->second.stored_live = summary->second.live;
-    live_ += change;
+    live_ += change.live;
     changed_.insert(number);
   }
   return {};
@@ -164,6 +198,50 @@ std::optional<uint64_t> Summaries::live_bytes(uint32_t segment) const {
   return at_least_zero(summary->second.live);
 }
 
+std::vector<Summaries::ExpectedFile> Summaries::expected_files() const {
+  std::vector<ExpectedFile> out;
+  const FlagLock lock(changing_);
+  out.reserve(summaries_.size());
+  for (const auto& [number, summary] : summaries_) {
+    const auto end = summary.knows_end ? std::optional(summary.end) : std::nullopt;
+    out.push_back({number, end, summary.absent});
+  }
+  return out;
+}
+
+Status Summaries::note_end(const ExpectedFile& before, uint64_t end, Values::Rows& rows) {
+  const uint32_t segment = before.segment;
+  return rows.alone([&](kv::Kv& kv) -> Status {
+    kv::Batch batch;
+    {
+      const FlagLock lock(changing_);
+      const auto found = summaries_.find(segment);
+      // Without a head, its ranges may be incomplete.
+      if (found == summaries_.end() || !found->second.has_head) return {};
+      Summary& summary = found->second;
+      // A row that was adopted during the scan has moved it.
+      summary.end = before.end == summary.end ? end : std::max(summary.end, end);
+      summary.knows_end = summary.stores_end = true;
+      put_end(segment, {summary.identity, summary.end}, batch);
+    }
+    return kv.write(batch, Access::kBlocking);
+  });
+}
+
+void Summaries::note_returned(uint32_t segment) {
+  const FlagLock lock(changing_);
+  const auto summary = summaries_.find(segment);
+  if (summary == summaries_.end()) return;
+  summary->second.absent = false;
+  leftovers_.erase(segment);
+  changed_.insert(segment);
+}
+
+void Summaries::note_unneeded(uint32_t segment) {
+  const FlagLock lock(changing_);
+  if (summaries_.contains(segment)) leftovers_.insert(segment);
+}
+
 std::set<uint32_t> Summaries::take_changed() {
   const FlagLock lock(changing_);
   return std::exchange(changed_, {});
@@ -182,7 +260,7 @@ bool Summaries::verify(uint32_t segment) {
   Summary& summary = summaries_.at(segment);
   summary.verified = identity == summary.identity;
   if (summary.verified) return true;
-  summary.has_head = summary.estimated = false;
+  summary.has_head = summary.estimated = summary.knows_end = summary.stores_end = false;
   missing_.insert(segment);
   return false;
 }
@@ -204,7 +282,7 @@ Result<std::optional<uint64_t>> Summaries::count(uint32_t segment, Values::Rows&
     for (const Row& row : found)
       live += row.bytes();
   } while (!from.empty());
-  const Changes correction = {{segment, static_cast<int64_t>(live) - estimate}};
+  const Changes correction = {{segment, {.live = static_cast<int64_t>(live) - estimate}}};
   DRUMLIN_TRY(rows.alone([&](kv::Kv& kv) {
     return write_with({}, {}, correction, /*slack=*/0, kv, Access::kBlocking);
   }));
@@ -288,24 +366,43 @@ bool Summaries::has_leftovers() const {
   return !leftovers_.empty();
 }
 
-// Without other writers, because a new file may get the number of one that went before the start.
-Status Summaries::remove_some(Values::Rows& rows) {
-  return rows.alone([&](kv::Kv& kv) -> Status {
-    {
-      const FlagLock lock(changing_);
-      if (leftovers_.empty()) return {};
-      if (removing_ != *leftovers_.begin()) remove_from_.clear();
-      removing_ = *leftovers_.begin();
-    }
-    kv::Batch batch;
-    std::string from = remove_from_;
-    DRUMLIN_TRY(remove_summary(*kv.snapshot(Access::kBlocking), removing_, from, batch));
-    DRUMLIN_TRY(kv.write(batch, Access::kBlocking));
-    remove_from_ = std::move(from);
+// The cleaner may have removed the file just before a crash. Or it was taken away from outside:
+// then the summary is needed to find its rows, and to use it again if it returns.
+Result<bool> Summaries::is_leftover(uint32_t segment, Values::Rows& rows) {
+  {
     const FlagLock lock(changing_);
-    if (remove_from_.empty()) leftovers_.erase(removing_);
-    return {};
-  });
+    if (!summaries_.contains(segment)) return true;
+  }
+  std::string from;
+  DRUMLIN_ASSIGN(const std::vector<Row> found, rows_in_ranges(*rows.snapshot(), segment, from));
+  const FlagLock lock(changing_);
+  const auto summary = summaries_.find(segment);
+  if (!found.empty() || !summary->second.absent) {
+    leftovers_.erase(segment);
+    return false;
+  }
+  live_ -= summary->second.live;
+  summaries_.erase(summary);
+  return true;
+}
+
+Status Summaries::remove_some(Values::Rows& rows) {
+  {
+    const FlagLock lock(changing_);
+    if (leftovers_.empty()) return {};
+    if (removing_ != *leftovers_.begin()) remove_from_.clear();
+    removing_ = *leftovers_.begin();
+  }
+  DRUMLIN_ASSIGN(const bool goes, is_leftover(removing_, rows));
+  if (!goes) return {};
+  kv::Batch batch;
+  std::string from = remove_from_;
+  DRUMLIN_TRY(remove_summary(*rows.snapshot(), removing_, from, batch));
+  DRUMLIN_TRY(rows.alone([&](kv::Kv& kv) { return kv.write(batch, Access::kBlocking); }));
+  remove_from_ = std::move(from);
+  const FlagLock lock(changing_);
+  if (remove_from_.empty()) leftovers_.erase(removing_);
+  return {};
 }
 
 }  // namespace drumlin::bodies

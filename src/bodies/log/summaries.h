@@ -11,6 +11,9 @@
 // and to old files only by adoption, in a kv that has no heads for them (see keep_walked()). They
 // may give the number of a removed file to a new one, which then has another identity.
 //
+// A summary outlasts its file for as long as rows refer to that. So the summaries are also the list
+// of the files that the store must have, and each says how long its file must be (segment_check.h).
+//
 // An estimate may be wrong in either direction, and never decides that a file is removed.
 #pragma once
 
@@ -35,7 +38,7 @@ class Summaries {
   using Row = PlacedRow;
 
   // `segments` must outlive it.
-  explicit Summaries(const Segments& segments) : segments_(segments) {}
+  explicit Summaries(Segments& segments) : segments_(segments) {}
 
   // --- For the one thread that writes to the kv
 
@@ -58,6 +61,21 @@ class Summaries {
   uint64_t all_live_bytes() const { return static_cast<uint64_t>(std::max<int64_t>(live_, 0)); }
   // Of all rows that have left since the start.
   uint64_t lost_bytes() const { return lost_; }
+
+  // --- For the one thread that checks files
+
+  struct ExpectedFile {
+    uint32_t segment = 0;
+    std::optional<uint64_t> end;  // of its last value. Nothing: only its rows can tell
+    bool absent = false;          // at the start, and ever since
+  };
+  // REQUIRES: prepare() has succeeded.
+  std::vector<ExpectedFile> expected_files() const;
+  // No row that the segment had when the scan of its ranges began ends behind `end`. Blocks.
+  Status note_end(const ExpectedFile& before, uint64_t end, Values::Rows& rows);
+  // Of an absent segment: its file is back, or no row refers to it any more.
+  void note_returned(uint32_t segment);
+  void note_unneeded(uint32_t segment);
 
   // --- For the one thread that tidies. These block.
 
@@ -89,20 +107,31 @@ class Summaries {
     bool has_head = false;    // in the kv, with this identity
     bool estimated = false;   // `live` is more than the sum of changes since the start
     bool verified = false;    // the ranges are complete, and those of this file
+    bool absent = false;      // as in ExpectedFile
+    uint64_t end = 0;         // of the last value that it is known to have had
+    bool knows_end = false;   // no value ends later
+    bool stores_end =
+        false;  // the kv has it. Not while the file grows, which would cost each write
   };
-  using Changes = std::map<uint32_t, int64_t>;  // of live bytes, by segment
+  struct Change {
+    int64_t live = 0;
+    uint64_t end = 0;  // of the last value that is added
+  };
+  using Changes = std::map<uint32_t, Change>;  // by segment
 
   Status load(const kv::Kv& rows);
   Status write_with(const kv::Batch& batch, kv::Batch own, const Changes& changes, int64_t slack,
                     kv::Kv& rows, kv::Access access);
   bool verify(uint32_t segment);
+  Result<bool> is_leftover(uint32_t segment, Values::Rows& rows);
 
-  const Segments& segments_;
+  Segments& segments_;
 
   // Only for the thread that writes.
   bool loaded_ = false;
-  uint32_t newest_ = 0;          // no file up to this number is new
-  std::set<std::string> noted_;  // keys of some ranges that the kv has
+  uint32_t newest_ = 0;               // no file up to this number is new
+  std::map<bool, uint32_t> growing_;  // the newest file of each kind, by SegmentFile::of_log
+  std::set<std::string> noted_;       // keys of some ranges that the kv has
 
   // Only for the thread that tidies.
   std::set<uint32_t> walking_;  // the segments of the present walk
@@ -117,7 +146,7 @@ class Summaries {
   std::map<uint32_t, Summary> summaries_;
   std::set<uint32_t> changed_;
   std::set<uint32_t> missing_;    // segments without a summary
-  std::set<uint32_t> leftovers_;  // summaries without a segment
+  std::set<uint32_t> leftovers_;  // summaries without a segment; those in summaries_ may have rows
 };
 
 }  // namespace drumlin::bodies

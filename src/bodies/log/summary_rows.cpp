@@ -10,8 +10,10 @@ namespace drumlin::bodies {
 namespace {
 
 constexpr char kHead = 'h';
+constexpr char kEnd = 'e';
 constexpr char kRange = 'r';
-constexpr uint8_t kHeadVersion = 1;
+constexpr char kMark = 'n';
+constexpr uint8_t kRowVersion = 1;
 constexpr size_t kSummaryPrefixBytes = Values::kOwnKeys.size() + 1 + sizeof(uint32_t);
 
 std::string summary_prefix(char kind, uint32_t segment) {
@@ -35,31 +37,71 @@ std::unique_ptr<kv::Cursor> ranges_of(const kv::View& view, uint32_t segment,
   return view.cursor(from.empty() ? prefix : from, behind(prefix));
 }
 
-}  // namespace
-
-void put_head(uint32_t segment, const SummaryHead& head, kv::Batch& batch) {
+// Heads and ends have the same layout.
+void put_pair(char kind, uint32_t segment, uint64_t identity, uint64_t bytes, kv::Batch& batch) {
   std::string value;
   Writer out(value);
-  out.u8(kHeadVersion);
-  out.u64(head.identity);
-  out.u64(head.live_bytes);
-  batch.put(summary_prefix(kHead, segment), std::move(value));
+  out.u8(kRowVersion);
+  out.u64(identity);
+  out.u64(bytes);
+  batch.put(summary_prefix(kind, segment), std::move(value));
 }
 
-Result<std::map<uint32_t, SummaryHead>> read_heads(const kv::View& view) {
-  std::map<uint32_t, SummaryHead> out;
-  const std::string prefix = std::string(Values::kOwnKeys) + kHead;
+template <typename Pair>
+Result<std::map<uint32_t, Pair>> read_pairs(char kind, const kv::View& view) {
+  std::map<uint32_t, Pair> out;
+  const std::string prefix = std::string(Values::kOwnKeys) + kind;
   const auto cursor = view.cursor(prefix, behind(prefix));
   for (; cursor->valid(); cursor->next()) {
     Reader key(cursor->key().substr(prefix.size()));
     const uint32_t segment = key.u32_be();
     Reader value(cursor->value());
     const uint8_t version = value.u8();
-    const SummaryHead head{value.u64(), value.u64()};
-    if (key.done() && value.done() && version == kHeadVersion) out.emplace(segment, head);
+    const Pair pair{value.u64(), value.u64()};
+    if (key.done() && value.done() && version == kRowVersion) out.emplace(segment, pair);
   }
   DRUMLIN_TRY(cursor->status());
   return out;
+}
+
+}  // namespace
+
+void put_head(uint32_t segment, const SummaryHead& head, kv::Batch& batch) {
+  put_pair(kHead, segment, head.identity, head.live_bytes, batch);
+}
+
+Result<std::map<uint32_t, SummaryHead>> read_heads(const kv::View& view) {
+  return read_pairs<SummaryHead>(kHead, view);
+}
+
+void put_end(uint32_t segment, const SummaryEnd& end, kv::Batch& batch) {
+  put_pair(kEnd, segment, end.identity, end.offset, batch);
+}
+
+Result<std::map<uint32_t, SummaryEnd>> read_ends(const kv::View& view) {
+  return read_pairs<SummaryEnd>(kEnd, view);
+}
+
+std::string key_of_mark() {
+  return std::string(Values::kOwnKeys) + kMark;
+}
+
+void put_mark(const NumberMark& mark, kv::Batch& batch) {
+  std::string value;
+  Writer out(value);
+  out.u8(kRowVersion);
+  out.u32(mark.highest);
+  out.u64(mark.boot);
+  batch.put(key_of_mark(), std::move(value));
+}
+
+Result<NumberMark> read_mark(const kv::View& view) {
+  DRUMLIN_ASSIGN(const std::optional<std::string> row, view.get(key_of_mark()));
+  if (!row) return NumberMark();
+  Reader value(*row);
+  const uint8_t version = value.u8();
+  const NumberMark mark{value.u32(), value.u64()};
+  return value.done() && version == kRowVersion ? mark : NumberMark();
 }
 
 RangeRow::RangeRow(uint32_t segment, std::string_view around)
@@ -107,7 +149,9 @@ Status remove_summary(const kv::View& view, uint32_t segment, std::string& from,
     batch.remove(range->key());
   DRUMLIN_TRY(range->status());
   from = range->valid() ? range->key() : std::string_view();
-  if (from.empty()) batch.remove(summary_prefix(kHead, segment));
+  if (!from.empty()) return {};
+  batch.remove(summary_prefix(kEnd, segment));
+  batch.remove(summary_prefix(kHead, segment));
   return {};
 }
 

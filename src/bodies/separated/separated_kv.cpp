@@ -176,6 +176,9 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   }
   Status damage() const override { return below_->upkeep().damage(); }
   std::vector<std::string> take_damaged() override { return damage_->take(); }
+  Result<kv::FileFindings> check_files(bool begins) override {
+    return values_->check_files(begins, *this);
+  }
   Status restore(std::string_view key, const std::string& value) override;
   // Values::Rows; flush() is above.
   std::unique_ptr<kv::View> snapshot() const override {

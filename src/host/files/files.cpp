@@ -280,6 +280,7 @@ Result<std::vector<DirEntry>> BlockingPosixDisk::list(std::string_view path) {
   const std::unique_ptr<DIR, CloseDir> dir(::fdopendir(fd.get()));
   if (dir == nullptr) return file_error("list", path, errno);
   const int borrowed = fd.release();  // closedir() closes it
+  const uid_t user = ::geteuid();
   std::vector<DirEntry> entries;
   for (;;) {
     errno = 0;
@@ -294,8 +295,12 @@ Result<std::vector<DirEntry>> BlockingPosixDisk::list(std::string_view path) {
       return file_error("stat", name, errno);
     }
     const bool is_directory = S_ISDIR(info.st_mode);
-    entries.push_back(
-        {std::string(name), is_directory, is_directory ? 0 : static_cast<uint64_t>(info.st_size)});
+    // Only the files of others need a further call, which also knows groups and access lists.
+    const bool readable = (info.st_uid == user && (info.st_mode & S_IRUSR) != 0) ||
+                          ::faccessat(borrowed, found->d_name, R_OK, AT_EACCESS) == 0 ||
+                          errno != EACCES;
+    entries.push_back({std::string(name), is_directory,
+                       is_directory ? 0 : static_cast<uint64_t>(info.st_size), readable});
   }
   std::sort(entries.begin(), entries.end(),
             [](const DirEntry& a, const DirEntry& b) { return a.name < b.name; });
@@ -316,7 +321,8 @@ DiskSpace space_of(const struct statvfs& info) {
   if (info.f_blocks == 0 || unit == 0) return {kUnlimited, kUnlimited};  // it keeps no count
   const uint64_t blocks = std::min<uint64_t>(info.f_blocks, kUnlimited / unit);
   const uint64_t total = blocks * unit;
-  uint64_t free = std::min<uint64_t>(info.f_bavail, blocks) * unit;
+  const uint64_t in_blocks = std::min<uint64_t>(info.f_bavail, blocks) * unit;
+  uint64_t free = in_blocks;
   // A file system can run out of files, too: it has no more room than it has files left. One
   // without that limit has f_files 0, or more free files than files: -1 on CephFS.
   if (info.f_favail < info.f_files) {
@@ -324,7 +330,7 @@ DiskSpace space_of(const struct statvfs& info) {
         static_cast<double>(info.f_favail) / static_cast<double>(info.f_files);
     free = std::min(free, static_cast<uint64_t>(static_cast<double>(total) * files_left));
   }
-  return {free, total};
+  return {free, total, free < in_blocks};
 }
 
 }  // namespace drumlin::host

@@ -11,6 +11,18 @@
 
 namespace drumlin::kv {
 
+// The result of one step of Upkeep::check_files().
+struct FileFindings {
+  enum class Fault : uint8_t { kMissing, kShort, kUnreadable };
+  struct File {
+    std::string path;
+    Fault fault = Fault::kMissing;
+  };
+  std::vector<File> files;             // consecutive steps may name the same one
+  std::vector<std::string> lost_keys;  // their values are in the missing files, or cut off
+  bool done = true;                    // the pass has ended
+};
+
 class Upkeep {
  public:
   virtual ~Upkeep() = default;
@@ -49,6 +61,10 @@ class Upkeep {
   // Keys whose values were found damaged since the last call, while the rest of the store is
   // intact: such a value can be restored from another copy. Thread-safe.
   virtual std::vector<std::string> take_damaged() { return {}; }
+  // Does one step of a pass that compares the files of values with the rows that refer to them.
+  // It reads no values. `begins`: starts a new pass. Blocks: only in an offload job, and in one at
+  // a time.
+  virtual Result<FileFindings> check_files(bool /*begins*/) { return FileFindings(); }
   // Replaces a damaged value. kFailedPrecondition: `value` is not the value that was stored, or the
   // key was removed. Blocks: only in an offload job.
   virtual Status restore(std::string_view /*key*/, const std::string& /*value*/) {

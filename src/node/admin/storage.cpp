@@ -39,7 +39,9 @@ Result<std::string> StorageAdmin::on(const api::GetVerified& /*request*/) const 
       .incomplete_coded_objects = schema::strings_of(report.incomplete_coded_objects),
       .degraded_bodies = report.degraded,
       .unchecked = report.unchecked,
-      .damaged_objects = report.unrepairable});
+      .damaged_objects = report.unrepairable,
+      .missing_files = report.files.lost.first,
+      .unreadable_files = report.files.unreadable.first});
 }
 
 Result<std::string> StorageAdmin::on(const api::GetSegments& /*request*/) const {

@@ -424,7 +424,7 @@ TIMER("timers.leftovers_ms", Duration, leftovers, replica::Options().leftovers,
 TIMER("timers.coding_age_ms", Duration, coding_age, replica::Options().coding_age,
     "Age at which a large body is [coded](CAPACITY.md#erasure-coding), unless space is short.")
 TIMER("timers.fragment_check_ms", Duration, fragment_check, replica::Options().fragment_check,
-    "Time between searches for missing files of large bodies, and for unneeded fragments. With many "
+    "Time between searches for missing files of bodies, and for unneeded fragments. With many "
     "files it grows, to at most 6 hours. Restarts, deletes and changes of drives are acted on at once.")
 TIMER("timers.scrub_ms", Duration, scrub, replica::Options().scrub,
     "Time between scrubs, which read all of the node's data to find damage. 0: never.")

@@ -47,6 +47,9 @@ NodeView Doctor::own_view(const GetView& request) const {
   out.refuses_entries = facts.space == replica::Space::Level::kFull;
   out.short_for_bodies = facts.short_for_bodies;
   out.stopping = parts_.stopping;
+  if (!facts.files.lost.empty()) out.files = NodeView::Files::kLost;
+  if (!facts.files.unreadable.empty() || !facts.files.error.empty())
+    out.files = NodeView::Files::kUnusable;
   out.client_tls = facts.certificate_left ? NodeView::Tls::kOn : NodeView::Tls::kOff;
   out.peer_tls = parts_.config.peer_tls ? NodeView::Tls::kOn : NodeView::Tls::kOff;
   for (const auto& [shard, replica] : facts.replicas)

@@ -16,6 +16,7 @@
 #include "raft/membership.h"
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
+#include "replica/repair/faulty_files.h"
 #include "site/figures.h"
 #include "store/objects.h"
 #include "store/remotes.h"
@@ -42,6 +43,7 @@ struct DriveFacts {
   drives::DriveEntry::State state = drives::DriveEntry::State::kActive;
   std::string problem = {};
   uint64_t file_system = 0;
+  uint64_t other_node = 0;  // as in DriveEntry
 };
 
 struct Facts {
@@ -96,6 +98,7 @@ struct Facts {
   uint64_t bodies_overdue = 0;     // they wait for a node that does not answer, or for space
   uint64_t stray_shards = 0;       // as replica::Collector::shards_with_stray_copies()
   bool has_unrepairable = false;   // as Repair::has_unrepairable()
+  replica::FaultyFiles files;      // as Repair::faulty_files()
   replica::CodingReport coding;    // of the shards that this node leads,
   bool coding_of_cluster = false;  // or of all
 

@@ -42,10 +42,22 @@ void Monitor::run(Cancellation& stop, const std::function<void()>& watched) {
     for (const NodeId peer : parts_.nodes.peers()) {
       if (!is_away(peer)) connected_at_[peer] = clock.now();
     }
+    count_dropped_log_lines();
     if (!stop.cancelled()) watched();
   } while (
       parts_.runtime.sleep_for(catalogue_answered_at_ ? kWatchInterval : kImpatientInterval, &stop)
           .ok());
+}
+
+// While the log takes nothing, the warning is dropped too, so it is repeated until it gets through.
+void Monitor::count_dropped_log_lines() {
+  observe::Counter& counted = parts_.observer.metrics.counter(
+      "drumlin_log_lines_dropped_total", "Log lines that standard error or the file did not take.");
+  const uint64_t lines = parts_.hooks.dropped_log_lines ? parts_.hooks.dropped_log_lines() : 0;
+  if (static_cast<double>(lines) <= counted.Value()) return;
+  counted.Increment(static_cast<double>(lines) - counted.Value());
+  parts_.observer.log.warn("log", "lines were dropped, because their reader did not take them",
+                           {{"since_start", lines}});
 }
 
 void Monitor::watch_roles(Cancellation& stop) {
@@ -201,13 +213,12 @@ void Monitor::add_storage(Facts& out) const {
   replica::ReplicaSet& replicas = parts_.replicas;
   out.space = replicas.space().level();
   out.short_for_bodies = replicas.space().short_for_bodies();
-  out.disk.free_bytes = replicas.space().free_bytes();
-  out.disk.total_bytes = replicas.space().total_bytes();
+  out.disk = replicas.space().disk();
   if (parts_.data.drives != nullptr) {
     for (const drives::DrivePtr& drive : parts_.data.drives->all()) {
       if (drive->is_system()) continue;
-      out.drives.push_back(
-          {drive->path, id_text_of(*drive), drive->state(), drive->problem, drive->file_system});
+      out.drives.push_back({drive->path, id_text_of(*drive), drive->state(), drive->problem,
+                            drive->file_system, drive->other_node});
     }
     out.drive_space = parts_.data.drives->data_space();
     // Each drive keeps a rest that is too small for a chunk.
@@ -228,6 +239,7 @@ void Monitor::add_storage(Facts& out) const {
   out.bodies_overdue = missing.overdue;
   out.stray_shards = replicas.collector().shards_with_stray_copies();
   out.has_unrepairable = replicas.repair().has_unrepairable();
+  out.files = replicas.repair().faulty_files();
   out.coding = replicas.coding_report();
 }
 

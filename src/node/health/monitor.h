@@ -73,6 +73,7 @@ class Monitor {
  private:
   bool is_away(NodeId node) const;
   bool ask_catalogue();
+  void count_dropped_log_lines();
   void add_replicas(Facts& out) const;
   void add_peers(Facts& out) const;
   void add_storage(Facts& out) const;

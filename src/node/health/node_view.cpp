@@ -12,6 +12,7 @@ void view_fields(auto& a, NodeView& v, std::string& conditions) {
   if (a.more()) a(v.held);
   if (!a.more(v.client_tls != NodeView::Tls::kUnknown)) return;
   a(v.client_tls, v.peer_tls, v.lists_unusable, v.unusable);
+  if (a.more(v.files != NodeView::Files::kSound)) a(v.files);
 }
 
 }  // namespace

@@ -57,7 +57,13 @@ struct NodeView {
   Tls peer_tls = Tls::kUnknown;
   bool lists_unusable = false;  // only for a question about a stop, and not in earlier releases
   std::map<uint32_t, UnusableBodies> unusable = {};  // by shard
+  // Of replica::FaultyFiles. kLost: no replica has given the values that it lacks.
+  enum class Files : uint8_t { kSound, kLost, kUnusable };
+  Files files = Files::kSound;
 };
+constexpr bool is_valid(NodeView::Files files) {
+  return files <= NodeView::Files::kUnusable;
+}
 constexpr bool is_valid(NodeView::Tls tls) {
   return tls <= NodeView::Tls::kOn;
 }

@@ -47,6 +47,12 @@ inline constexpr const char* kNextForLostFragments =
     "bring back the nodes and drives that `drumlin admin doctor` names, or adopt former ones with "
     "`drumlin admin drive add --adopt`; wipe none of them. If there are none, upload again or "
     "delete the objects that `drumlin admin verify` names";
+inline constexpr const char* kNextForMissingFiles =
+    "if the files still exist elsewhere, copy them back; the node may keep running. Otherwise keep "
+    "all nodes running: `drumlin admin repair` fetches their bodies, or names the lost objects";
+inline constexpr const char* kNextForUnreadableFiles =
+    "give the files and their directories to the user that runs the node, with `chown -R`; then "
+    "run `drumlin admin verify`";
 inline constexpr const char* kNextForDamagedObjects =
     "start all nodes, adopt former drives with `drumlin admin drive add --adopt`, and run "
     "`drumlin admin verify --deep`; upload again the objects that it still names, abort such "

@@ -23,20 +23,30 @@ constexpr const char* kMakeRoom =
     "enlarge the file system, add a node, or delete objects and run `drumlin admin compact`; never "
     "remove files of the data directory";
 
+// Without this, the message would contradict what `df` shows.
+Finding naming_inodes(const DiskSpace& space, Finding finding) {
+  if (!space.limited_by_inodes) return finding;
+  finding.cause += ": few inodes are left, as `df -i` shows";
+  finding.next = "remove small files of other programs from the file system; or " + finding.next;
+  return finding;
+}
+
 void disk_full(const Facts& facts, Findings& out) {
   if (facts.space == SpaceLevel::kPlenty) return;
   const bool full = facts.space == SpaceLevel::kFull;
-  out.push_back({fmt::format("the disk of node {} {}", facts.self.value(),
-                             full ? "is full" : "has less free space than its reserve"),
-                 "new objects get 507, unless enough other nodes have room; reads work",
-                 kMakeRoom});
+  out.push_back(naming_inodes(
+      facts.disk,
+      {fmt::format("the disk of node {} {}", facts.self.value(),
+                   full ? "is full" : "has less free space than its reserve"),
+       "new objects get 507, unless enough other nodes have room; reads work", kMakeRoom}));
 }
 
 void disk_nearly_full(const Facts& facts, Findings& out) {
   if (facts.space != SpaceLevel::kPlenty || !is_nearly_full(facts.disk)) return;
-  out.push_back(
+  out.push_back(naming_inodes(
+      facts.disk,
       {fmt::format("less than a tenth of the disk of node {} is free", facts.self.value()),
-       "none until the reserve is reached", kMakeRoom});
+       "none until the reserve is reached", kMakeRoom}));
 }
 
 void entries_lost(const Facts& facts, Findings& out) {
@@ -115,8 +125,36 @@ void strays_unconfirmed(const Facts& facts, Findings& out) {
                  "keep all nodes running: the bodies are deleted when their holders confirm them"});
 }
 
+constexpr const char* kEffectOfFaultyFiles =
+    "none while other nodes have their bodies; else these cannot be read";
+
+void files_missing(const Facts& facts, Findings& out) {
+  if (facts.files.lost.empty()) return;
+  out.push_back({"files of bodies are missing, or too short: " + facts.files.lost.text(),
+                 kEffectOfFaultyFiles, kNextForMissingFiles});
+}
+
+void files_unreadable(const Facts& facts, Findings& out) {
+  if (facts.files.unreadable.empty()) return;
+  out.push_back({"the node may not read files of bodies: " + facts.files.unreadable.text(),
+                 kEffectOfFaultyFiles, kNextForUnreadableFiles});
+}
+
+void files_not_checked(const Facts& facts, Findings& out) {
+  if (facts.files.error.empty()) return;
+  out.push_back({"the files of bodies cannot be checked: " + facts.files.error, "not known",
+                 "check the file system of the data directory; the node tries again"});
+}
+
 void objects_damaged(const Facts& facts, Findings& out) {
   if (!facts.has_unrepairable) return;
+  if (!facts.files.lost.empty()) {
+    out.push_back({"objects have lost their files here, and no other node has given a copy",
+                   "reads of them may fail",
+                   std::string("copy the missing files back if they still exist. Otherwise ") +
+                       kNextForDamagedObjects});
+    return;
+  }
   if (facts.site.role != "none") {
     out.push_back(
         {"objects are damaged here, and neither another node nor the other site has "
@@ -134,7 +172,7 @@ void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
   const std::string backlog = fmt::format(": {} to go, the oldest missing for {} s",
                                           facts.bodies_to_fetch, facts.bodies_missing_for / 1s);
-  out.push_back({fmt::format("node {} looks for large bodies that it lacks, or fetches them{}",
+  out.push_back({fmt::format("node {} looks for bodies that it lacks, or fetches them{}",
                              facts.self.value(), facts.bodies_to_fetch == 0 ? "" : backlog),
                  "none, but those bodies lack a copy",
                  "keep all nodes running; `drumlin admin repair` shows the progress"});
@@ -159,6 +197,14 @@ void drive_not_used(const Facts& facts, Findings& out) {
                                    give_up)});
         break;
       case DriveState::kMissing:
+        if (drive.other_node != 0) {
+          out.push_back(
+              {fmt::format("drive {} is missing: the drive that is mounted there belongs to "
+                           "another data directory, of node {}",
+                           drive.path, drive.other_node),
+               effect, "mount each drive at its own node's path. " + give_up});
+          break;
+        }
         out.push_back(
             {fmt::format("drive {} is missing", drive.path), effect, "mount it. " + give_up});
         break;
@@ -175,14 +221,16 @@ constexpr const char* kMakeRoomOnDrives =
 
 void drives_full(const Facts& facts, Findings& out) {
   if (facts.drive_space.total_bytes == 0 || facts.drive_space.free_bytes > 0) return;
-  out.push_back({"the data drives are full",
-                 "large objects get 507, unless enough other nodes have room", kMakeRoomOnDrives});
+  out.push_back(naming_inodes(
+      facts.drive_space,
+      {"the data drives are full", "large objects get 507, unless enough other nodes have room",
+       kMakeRoomOnDrives}));
 }
 
 void drives_nearly_full(const Facts& facts, Findings& out) {
   if (facts.drive_space.free_bytes == 0 || !is_nearly_full(facts.drive_space)) return;
-  out.push_back({"less than a tenth of the data drives is free", "none until they are full",
-                 kMakeRoomOnDrives});
+  out.push_back(naming_inodes(facts.drive_space, {"less than a tenth of the data drives is free",
+                                                  "none until they are full", kMakeRoomOnDrives}));
 }
 
 void drives_share_file_system(const Facts& facts, Findings& out) {
@@ -260,6 +308,9 @@ constexpr Rule kStorageRules[] = {
     {"catalogue_copy_outdated", Severity::kWarning, catalogue_copy_outdated},
     {"entries_lost", Severity::kWarning, entries_lost},
     {"store_set_aside", Severity::kWarning, store_set_aside},
+    {"files_missing", Severity::kWarning, files_missing},
+    {"files_unreadable", Severity::kWarning, files_unreadable},
+    {"files_not_checked", Severity::kWarning, files_not_checked},
     {"drive_not_used", Severity::kWarning, drive_not_used},
     {"coding_degraded", Severity::kWarning, coding_degraded},
     {"bodies_catching_up", Severity::kWarning, bodies_catching_up},

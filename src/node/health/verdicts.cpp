@@ -79,7 +79,12 @@ std::string_view why_no_help(const NodeViews& views, const LedShard& shard, Node
     return "has no room for large bodies";
   }
   if (!shard.complete.contains(voter)) return "is not known to have caught up";
-  if (view->second.fetches_bodies) return "still fetches large bodies";
+  if (view->second.fetches_bodies) return "still looks for bodies, or fetches them";
+  if (view->second.files == NodeView::Files::kUnusable) return "cannot read its files of bodies";
+  // If both have lost files, and neither can give the other anything, waiting does not help.
+  if (view->second.files == NodeView::Files::kLost && views.contains(stopping) &&
+      views.at(stopping).files != NodeView::Files::kLost)
+    return "lacks files of bodies that this node may have";
   if (views.contains(stopping) && lacks_bodies_of(view->second, views.at(stopping), shard.number))
     return "lacks large bodies that this node may have";
   return {};
@@ -252,7 +257,7 @@ std::string why_behind(const Facts& facts, const NodeViews& views) {
   const bool drive_hangs =
       std::ranges::count(facts.drives, drives::DriveEntry::State::kStalled, &DriveFacts::state) > 0;
   const bool may_not_end = facts.short_for_bodies || drive_hangs || !facts.away.empty();
-  return facts.fetches_bodies && !may_not_end ? "large bodies are still being fetched" : "";
+  return facts.fetches_bodies && !may_not_end ? "bodies are still being checked or fetched" : "";
 }
 
 }  // namespace drumlin::node::health

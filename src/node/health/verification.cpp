@@ -14,6 +14,16 @@ Conditions judge_verification(const schema::Verification& report) {
         {"coded bodies have too few fragments", "reads of their objects fail",
          kNextForLostFragments});
   }
+  if (!report.missing_files.empty()) {
+    add("files_missing", Severity::kWarning,
+        {"files of bodies are missing here, or too short", "none while other nodes have the bodies",
+         kNextForMissingFiles});
+  }
+  if (!report.unreadable_files.empty()) {
+    add("files_unreadable", Severity::kWarning,
+        {"the node may not read files of bodies", "none while other nodes have the bodies",
+         kNextForUnreadableFiles});
+  }
   if (!report.damaged_objects.empty() || report.damaged > report.mended) {
     add("objects_damaged", Severity::kCritical,
         {"objects are damaged here, and no other node has given a good copy",

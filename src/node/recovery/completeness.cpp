@@ -66,7 +66,7 @@ std::string Completeness::why_incomplete() {
   if (!suspect && replicas.space().short_for_bodies()) return {};
   if (behind > 0) return fmt::format("{} shards have not applied their logs yet", behind);
   if (!replicas.missing_bodies().settled()) {
-    return "chunks of large bodies are being checked and fetched";
+    return "bodies are being checked and fetched";
   }
   return {};
 }

@@ -109,7 +109,7 @@ class Salvage {
     BlockingDisk& disk = runtime_.disk().blocking();
     if (options_.dry_run) return runtime_.offload([&] { return open_directory(disk, block); });
     DRUMLIN_ASSIGN(storage_, open_storage(runtime_, observer_.metrics, config_, hooks,
-                                          /*set_aside=*/true));
+                                          /*set_aside=*/true, block.boot_counter + 1));
     DRUMLIN_ASSIGN(superblock_, wal::SuperblockStore::open(runtime_, observer_));
     DRUMLIN_TRY(superblock_->change([](wal::Superblock& next) { next.kv_damaged = false; }));
     return salvage::DataDirectory{config_.id, &disk, storage_.quarantine->stores()};

@@ -82,7 +82,8 @@ class Space {
   // Whether less than twice the reserve is free: space should be reclaimed before it is missed.
   bool runs_low() const { return level_ != Level::kPlenty || disk_.free_bytes / 2 < reserve_; }
 
-  uint64_t free_bytes() const { return disk_.free_bytes; }  // at the last look
+  const DiskSpace& disk() const { return disk_; }  // at the last look
+  uint64_t free_bytes() const { return disk_.free_bytes; }
   uint64_t total_bytes() const { return disk_.total_bytes; }
   uint64_t reserve_bytes() const { return reserve_; }
   // Bytes that count as used in addition to those that the disk has reported.

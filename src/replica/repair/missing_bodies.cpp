@@ -44,15 +44,19 @@ void MissingBodies::add_to(Summary& out, const Shard& shard) {
   if (!shard.since.empty()) out.since = std::min(out.since, *shard.since.begin());
 }
 
+MissingBodies::Summary MissingBodies::summary_of_files() const {
+  return {.checks_files = !files_.checked || files_.restoring, .lacks_files = !files_.none()};
+}
+
 MissingBodies::Summary MissingBodies::summary() const {
-  Summary out;
+  Summary out = summary_of_files();
   for (const auto& [number, shard] : shards_)
     add_to(out, shard);
   return out;
 }
 
 MissingBodies::Summary MissingBodies::summary(uint32_t shard) const {
-  Summary out;
+  Summary out = summary_of_files();
   add_to(out, of(shard));
   return out;
 }

@@ -3,6 +3,7 @@
 // A current log does not imply its bodies. So whatever asks whether a replica is complete asks this
 // set: Repair, which empties it, the promotion of learners, `can-stop`, costs, status and health.
 // Entries add to it when they arrive, and a census (chunks/census.h) adds what the rows name.
+// Bodies in the files of the kv are in it by their files, for all shards at once (file_checker.h).
 // Fragments are not in it, because their holders have no rows: see coding/rebuilder.h.
 #pragma once
 
@@ -15,6 +16,7 @@
 
 #include "base/strong_id.h"
 #include "base/time.h"
+#include "replica/repair/faulty_files.h"
 #include "shard/large/types.h"
 
 namespace drumlin::replica {
@@ -46,12 +48,14 @@ class MissingBodies {
     size_t overdue = 0;  // with the deferred ones
     size_t away = 0;
     size_t lost = 0;
-    Instant since = kNever;  // when the oldest was missed
+    Instant since = kNever;     // when the oldest was missed
+    bool checks_files = false;  // or fetches their values
+    bool lacks_files = false;
 
-    bool fetching() const { return uncounted_shards + wanted + overdue > 0; }
+    bool fetching() const { return uncounted_shards + wanted + overdue > 0 || checks_files; }
     // Nothing more can be had from other nodes, even if their drives return.
     bool settled() const { return !fetching() && away == 0; }
-    bool complete() const { return settled() && lost == 0; }
+    bool complete() const { return settled() && lost == 0 && !lacks_files; }
   };
   Summary summary() const;
   Summary summary(uint32_t shard) const;
@@ -60,6 +64,9 @@ class MissingBodies {
   bool contains(uint32_t shard, uint64_t body) const;
   // The bodies in that state, in order.
   const std::set<uint64_t>& in_state(uint32_t shard, State state) const;
+
+  FaultyFiles& files() { return files_; }
+  const FaultyFiles& files() const { return files_; }
 
   // A census is due. With `unknown`, any body may be missing: after a start, a snapshot, or a
   // change of drives. counted() takes the doubts() of before the census.
@@ -110,9 +117,11 @@ class MissingBodies {
   const Shard& of(uint32_t shard) const;
   void insert(Entry entry);
   std::optional<Entry> extract(uint32_t shard, uint64_t body);
+  Summary summary_of_files() const;
   static void add_to(Summary& out, const Shard& shard);
 
   std::map<uint32_t, Shard> shards_;
+  FaultyFiles files_;
   std::set<std::tuple<Instant, uint32_t, uint64_t>> by_time_;  // of those that are not busy
 };
 

@@ -44,6 +44,7 @@ Repair::Repair(Services& services, Loop& loop, const Groups& groups, Space& spac
       chunks_(chunks),
       wanted_(services.runtime.scheduler(), services.runtime.clock()),
       restoring_(services.runtime.scheduler(), services.runtime.clock()),
+      restoring_lost_(services.runtime.scheduler(), services.runtime.clock()),
       fetched_(services.observer.metrics.counter(
           "drumlin_chunks_fetched_total",
           "Chunks that this node lacked and fetched from other replicas")),
@@ -67,6 +68,7 @@ void Repair::work(Cancellation& stop, bool restores_pieces) {
     const Instant now = services_.runtime.clock().now();
     if (now >= look) {
       (void)restore_damaged(after(services_.runtime.clock(), kRestoreRoundTimeout));
+      (void)restore_lost(after(services_.runtime.clock(), kRestoreRoundTimeout));
       probe_absent_drives();
       probe_lost_bodies();
       look = after(services_.runtime.clock(), kDamagePollInterval);
@@ -426,6 +428,8 @@ bool Repair::has_damage() {
   };
   if (services_.files != nullptr && std::ranges::any_of(services_.files->damaged(), is_of_replica))
     return true;
+  const FaultyFiles files = faulty_files();
+  if (!files.lost.empty() || !files.unreadable.empty()) return true;
   return tally().waiting > 0 || (has_unrepairable() && !unrepairable().empty());
 }
 
@@ -455,18 +459,45 @@ Repair::Found Repair::restore_file(const drives::FileId& id, Instant deadline) {
   return Found::kFetched;
 }
 
+void Repair::count_damaged() {
+  ++found_;
+  damaged_.Increment();
+  if (services_.watch != nullptr) services_.watch->value_damaged();
+}
+
 void Repair::collect_damaged() {
   std::vector<std::string> keys = services_.kv.upkeep().take_damaged();
   keys.insert(keys.end(), damaged_files_.begin(), damaged_files_.end());
   damaged_files_.clear();
   for (std::string& key : keys) {
-    if (damaged_pieces_.size() >= kMaxQueuedPieces) return;
+    if (damaged_pieces_.keys.size() >= kMaxQueuedPieces) return;
     given_up_pieces_.erase(key);  // a reader has found it damaged again
-    if (!damaged_pieces_.insert(std::move(key)).second) continue;
-    ++found_;
-    damaged_.Increment();
-    if (services_.watch != nullptr) services_.watch->value_damaged();
+    if (damaged_pieces_.keys.insert(std::move(key)).second) count_damaged();
   }
+}
+
+// Tries each piece once. `nowhere` gets those that no replica has.
+size_t Repair::restore_all(PieceQueue& queue, Restore restore_one, Instant deadline,
+                           std::vector<std::string>& nowhere) {
+  const Clock& clock = services_.runtime.clock();
+  size_t whole = 0;
+  for (size_t left = queue.keys.size(); left > 0 && clock.now() < deadline; --left) {
+    const auto next = queue.keys.upper_bound(queue.last);
+    queue.last = next == queue.keys.end() ? *queue.keys.begin() : *next;
+    const Found found = (this->*restore_one)(queue.last, deadline);
+    if (found == Found::kNoRoom) break;
+    if (found == Found::kNowhere) {
+      nowhere.push_back(queue.last);
+      ++given_up_;
+    } else if (found == Found::kFetched || found == Found::kGone) {
+      ++whole;
+      ++restored_;
+    } else {
+      continue;
+    }
+    queue.keys.erase(queue.last);
+  }
+  return whole;
 }
 
 size_t Repair::restore_damaged(Instant deadline) {
@@ -476,30 +507,14 @@ size_t Repair::restore_damaged(Instant deadline) {
   const Clock& clock = services_.runtime.clock();
   for (auto each = given_up_pieces_.begin(); each != given_up_pieces_.end();) {
     const bool is_due = each->second <= clock.now();
-    if (is_due && needs_repair(each->first)) damaged_pieces_.insert(each->first);
+    if (is_due && needs_repair(each->first)) damaged_pieces_.keys.insert(each->first);
     each = is_due ? given_up_pieces_.erase(each) : std::next(each);
   }
-  size_t whole = 0;
   std::vector<std::string> nowhere;
-  for (size_t left = damaged_pieces_.size(); left > 0 && clock.now() < deadline; --left) {
-    const auto next = damaged_pieces_.upper_bound(last_piece_);
-    last_piece_ = next == damaged_pieces_.end() ? *damaged_pieces_.begin() : *next;
-    const Found found = restore(last_piece_, deadline);
-    if (found == Found::kNoRoom) break;
-    if (found == Found::kNowhere) {
-      nowhere.push_back(last_piece_);
-      given_up_pieces_[last_piece_] = time_of_next_attempt();
-    } else if (found == Found::kFetched || found == Found::kGone) {
-      ++whole;
-    } else {
-      continue;
-    }
-    damaged_pieces_.erase(last_piece_);
-  }
-  restored_ += whole;
-  given_up_ += nowhere.size();
-  std::erase_if(nowhere, [this](const std::string& key) { return unrepairable_.contains(key); });
-  if (!nowhere.empty()) log_unrepairable(nowhere);
+  const size_t whole = restore_all(damaged_pieces_, &Repair::restore, deadline, nowhere);
+  for (const std::string& key : nowhere)
+    given_up_pieces_[key] = time_of_next_attempt();
+  log_unrepairable(std::move(nowhere));
   return whole;
 }
 
@@ -508,6 +523,18 @@ bool Repair::needs_repair(const std::string& key) {
   if (damaged_file_of(key)) return true;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   return services_.runtime.offload([&] { return !view->get(key).ok(); });
+}
+
+// kNowhere: the row is not for this value.
+Repair::Found Repair::store_piece(const std::string& key, const std::string& value) {
+  const Status restored =
+      services_.runtime.offload([&] { return services_.kv.upkeep().restore(key, value); });
+  if (restored.is(Code::kNoSpace)) return Found::kNoRoom;
+  if (restored.is(Code::kFailedPrecondition)) return Found::kNowhere;
+  if (!restored.ok()) kv_is_broken(services_, restored);
+  services_.runtime.probe("replica.value_mended");
+  repaired_.Increment();
+  return Found::kFetched;
 }
 
 Repair::Found Repair::restore(const std::string& key, Instant deadline) {
@@ -520,15 +547,7 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
                            key.substr(bodies::PieceKey::kGenerationEnd)};
   const auto take = [&](const Result<Blob>& answer) {
     if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
-    if (!answer.ok()) return Found::kNotYet;
-    Status restored = services_.runtime.offload(
-        [&] { return services_.kv.upkeep().restore(key, std::string(answer->view())); });
-    if (restored.is(Code::kNoSpace)) return Found::kNoRoom;
-    if (restored.is(Code::kFailedPrecondition)) return Found::kNowhere;
-    if (!restored.ok()) kv_is_broken(services_, restored);
-    services_.runtime.probe("replica.value_mended");
-    repaired_.Increment();
-    return Found::kFetched;
+    return answer.ok() ? store_piece(key, std::string(answer->view())) : Found::kNotYet;
   };
   const Found found = ask(request.shard, request, kPieceFetchTimeout, deadline, take);
   if (found != Found::kNowhere) return found;
@@ -543,7 +562,9 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
 }
 
 // Logs the object's name, because only a new upload can repair it.
-void Repair::log_unrepairable(const std::vector<std::string>& keys) {
+void Repair::log_unrepairable(std::vector<std::string> keys) {
+  std::erase_if(keys, [this](const std::string& key) { return unrepairable_.contains(key); });
+  if (keys.empty()) return;
   const auto shard_of = [](const std::string& key) {
     return bodies::PieceKey::decode(key)->body.shard;
   };

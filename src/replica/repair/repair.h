@@ -66,8 +66,11 @@ class Repair {
   void retry_given_up(uint32_t shard);
   // Whether all bodies of the shard, and all pieces, that were found missing or damaged are here.
   bool lacks_nothing(uint32_t shard) const {
-    return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty();
+    return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty() &&
+           faulty_files().none();
   }
+  // Those of MissingBodies, and the files of large bodies that may not be read.
+  FaultyFiles faulty_files() const;
 
   // The large bodies of the shard that are missing or damaged here, without arriving ones.
   std::set<uint64_t> unusable_bodies(uint32_t shard) const;
@@ -76,18 +79,33 @@ class Repair {
 
   // Damage was found in the file of this copy. Does not yield.
   void copy_damaged(uint32_t shard, uint64_t body);
-  // Whether a replica has a copy or a piece that is known to be damaged. May yield.
+  // Whether a replica has a copy, a piece or a file that is known to be faulty. May yield.
   bool has_damage();
   // Repairs the damaged pieces found so far, and returns how many succeeded. Yields.
   size_t restore_damaged(Instant deadline);
-  // Counts since the start.
+
+  // --- Pieces in files that are missing or short (file_checker.h). There may be millions, so they
+  // have a queue of their own, for which readers do not wait.
+
+  // Those that were given up are queued only with `asks_again`. Returns whether any was not given
+  // up. Does not yield.
+  bool pieces_lost(std::vector<std::string> keys, bool asks_again);
+  size_t lost_pieces_waiting() const { return lost_pieces_.keys.size(); }
+  // As restore_damaged().
+  size_t restore_lost(Instant deadline);
+  // No file is missing or short any more. Yields.
+  void forget_lost_pieces();
+
+  // Counts since the start, of both kinds.
   struct Tally {
     uint64_t found = 0;
     uint64_t restored = 0;
     uint64_t given_up = 0;
     size_t waiting = 0;  // now
   };
-  Tally tally() const { return {found_, restored_, given_up_, damaged_pieces_.size()}; }
+  Tally tally() const {
+    return {found_, restored_, given_up_, damaged_pieces_.keys.size() + lost_pieces_.keys.size()};
+  }
   // Objects with damaged pieces that no other replica has, as "bucket/key" in order. Objects that
   // were written again or removed since are left out. Yields.
   std::vector<std::string> unrepairable();
@@ -101,6 +119,11 @@ class Repair {
   // The result of asking the other replicas. Of several answers, the highest value counts.
   enum class Found : uint8_t { kFetched, kNowhere, kAway, kNotYet, kNoRoom, kGone };
   using State = MissingBodies::State;
+  struct PieceQueue {
+    std::set<std::string> keys;  // in the kv
+    std::string last;            // that was tried; the next round begins behind it
+  };
+  using Restore = Found (Repair::*)(const std::string& key, Instant deadline);
   void retry_all(uint32_t shard, State from, State to);
   void probe_absent_drives();
   void probe_lost_bodies();
@@ -122,10 +145,15 @@ class Repair {
   bool is_damaged(const drives::FileId& id) const;
   std::optional<drives::FileId> damaged_file_of(const std::string& key) const;
   Found restore_file(const drives::FileId& id, Instant deadline);
+  void count_damaged();
+  size_t restore_all(PieceQueue& queue, Restore restore_one, Instant deadline,
+                     std::vector<std::string>& nowhere);
+  Found restore_lost_piece(const std::string& key, Instant deadline);
+  Found store_piece(const std::string& key, const std::string& value);
   void collect_damaged();
   Found restore(const std::string& key, Instant deadline);
   bool needs_repair(const std::string& key);
-  void log_unrepairable(const std::vector<std::string>& keys);
+  void log_unrepairable(std::vector<std::string> keys);
 
   Services& services_;
   Loop& loop_;
@@ -134,11 +162,13 @@ class Repair {
   Chunks& chunks_;
   MissingBodies missing_;
   std::pair<uint32_t, uint64_t> probed_;  // shard and number of the lost body whose turn it was
-  std::set<std::string> damaged_pieces_;  // by their keys in the kv
-  std::string last_piece_;                // that was tried; the next round begins behind it
+  PieceQueue damaged_pieces_;
+  PieceQueue lost_pieces_;
+  std::set<std::string> given_up_lost_pieces_;
   std::map<std::string, Instant> given_up_pieces_;  // with the time of their next attempt
   WaitQueue wanted_;                                // run() waits here
   Mutex restoring_;
+  Mutex restoring_lost_;
   std::vector<std::string> damaged_files_;  // not queued yet
   bool other_site_is_away_ = false;         // at the last question
   uint64_t found_ = 0;

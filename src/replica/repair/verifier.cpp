@@ -16,6 +16,7 @@ constexpr Duration kLook = 100ms;
 constexpr Duration kPause = 1s;
 constexpr Duration kRepairPatience = 60s;
 constexpr Duration kLeaderPatience = 10s;
+constexpr Duration kRestoreTimeout = 20s;
 constexpr size_t kMaxNamed = 100;
 
 void add_names(const std::vector<std::string>& more, std::set<std::string>& names) {
@@ -67,6 +68,7 @@ void Verifier::run(const std::vector<Group*>& held) {
     if (amiss) upkeep_.reconcile(static_cast<uint32_t>(group->id().value()));
   }
   if (report_.task.repair && !await_repair(std::move(incomplete))) return;
+  if (!check_files()) return;
   if (report_.task.deep && !read_all()) return;
   if (coder_ != nullptr && services_.cluster.coding().changes != 0 && !check_coded()) return;
   if (files != nullptr && files->drives().changes() != drive_changes)
@@ -100,6 +102,23 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
     if (missing < least) deadline = after(services_.runtime.clock(), kRepairPatience);
     least = std::min(least, missing);
   }
+  return true;
+}
+
+// Returns false if the node stops.
+bool Verifier::check_files() {
+  if (!file_checker_.check_now(stop_)) return false;
+  // A deep check repairs too. Both go on for as long as values arrive.
+  bool repairs = report_.task.repair || report_.task.deep;
+  while (repairs && !repair_.missing().files().lost.empty()) {
+    const uint64_t restored = repair_.tally().restored;
+    (void)repair_.restore_lost(after(services_.runtime.clock(), kRestoreTimeout));
+    if (!file_checker_.check_now(stop_)) return false;
+    repairs = repair_.tally().restored > restored;
+  }
+  report_.files = repair_.faulty_files();
+  if (!report_.files.error.empty())
+    report_.unchecked.push_back("the files of bodies: " + report_.files.error);
   return true;
 }
 

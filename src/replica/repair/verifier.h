@@ -1,7 +1,7 @@
 // Verifier: checks on request whether this node has all bodies of its shards and all fragments of
 // its slots, and whether the coded bodies among these can be read. The same checks run all the time
-// (chunk_upkeep.h, scrub.h, rebuilder.h); here the results are counted, shard by shard. What it
-// finds missing is restored in the background.
+// (chunk_upkeep.h, file_checker.h, scrub.h, rebuilder.h); here the results are counted, shard by
+// shard. What it finds missing is restored in the background.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include "replica/chunks/census.h"
 #include "replica/chunks/chunk_upkeep.h"
 #include "replica/chunks/chunks.h"
+#include "replica/repair/file_checker.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
 
@@ -25,12 +26,13 @@ class Verifier {
  public:
   // All arguments must outlive it.
   Verifier(Services& services, const Groups& groups, ChunkUpkeep& upkeep, Repair& repair,
-           Scrub& scrub, Cancellation& stop)
+           Scrub& scrub, FileChecker& file_checker, Cancellation& stop)
       : services_(services),
         groups_(groups),
         upkeep_(upkeep),
         repair_(repair),
         scrub_(scrub),
+        file_checker_(file_checker),
         stop_(stop) {}
 
   // Without it, coded bodies are left out. It must outlive the verifier's fiber.
@@ -61,6 +63,7 @@ class Verifier {
     std::vector<std::string> unchecked;  // what could not be checked, and why
     // Objects that are damaged here, and that no other node has intact.
     std::vector<std::string> unrepairable;
+    FaultyFiles files;
   };
   // Begins a check. Does not yield. kFailedPrecondition: one is in progress.
   Status begin(Task task);
@@ -70,6 +73,7 @@ class Verifier {
  private:
   void run(const std::vector<Group*>& held);
   bool await_repair(std::vector<Group*> incomplete);
+  bool check_files();
   bool read_all();
   Result<Census> take_census(Group& group);
   Census check(Group& group);
@@ -81,6 +85,7 @@ class Verifier {
   ChunkUpkeep& upkeep_;
   Repair& repair_;
   Scrub& scrub_;
+  FileChecker& file_checker_;
   Cancellation& stop_;
   Coder* coder_ = nullptr;
   Report report_;

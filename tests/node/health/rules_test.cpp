@@ -142,6 +142,9 @@ std::vector<RuleCase> cases_of_storage() {
       {"bodies_on_absent_drive", kReady, [](N n) { n.facts.bodies_on_absent_drives = 1; }},
       {"strays_unconfirmed", kHealthy, [](N n) { n.facts.stray_shards = 1; }},
       {"objects_damaged", kReady, [](N n) { n.facts.has_unrepairable = true; }},
+      {"files_missing", kReady, [](N n) { n.facts.files.lost.add("/a/segments/1.seg"); }},
+      {"files_unreadable", kReady, [](N n) { n.facts.files.unreadable.add("/a/large/1"); }},
+      {"files_not_checked", kReady, [](N n) { n.facts.files.error = "why"; }},
       {"bodies_catching_up", kReady, [](N n) { n.facts.fetches_bodies = true; }},
       {"drive_not_used", kReady,
        [](N n) {
@@ -441,6 +444,8 @@ TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
       {R"({"damaged":2,"mended":2,"wrong":"","damaged_objects":[],"orphaned_bodies":3})", ""},
       {R"({"damaged":2,"mended":1})", "objects_damaged"},
       {R"({"damaged_objects":["a/b"]})", "objects_damaged"},
+      {R"({"missing_files":["/a/b"]})", "files_missing"},
+      {R"({"unreadable_files":["/a/b"]})", "files_unreadable"},
       {R"({"unreadable_bodies":1})", "coding_unreadable"},
       {R"({"wrong":"shard 1"})", "metadata_inconsistent"},
       {R"({"incomplete_bodies":1})", "bodies_incomplete"},

@@ -78,7 +78,10 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
          c.shard(0).complete = ids({1, 3});
        },
        ""},
-      {3, [](C c) { c.view(3).fetches_bodies = true; }, "node 3 still fetches large bodies"},
+      {3, [](C c) { c.view(3).fetches_bodies = true; }, "node 3 still looks for bodies"},
+      {3, [](C c) { c.view(3).files = NodeView::Files::kUnusable; },
+       "node 3 cannot read its files"},
+      {3, [](C c) { c.view(3).files = NodeView::Files::kLost; }, "node 3 lacks files of bodies"},
       {3, [](C c) { c.view(2).fetches_bodies = true; }, ""},
       {3, [](C c) { c.view(1).refuses_entries = true; }, "node 1 has a full disk"},
       {3, [](C c) { c.view(1).stopping = true; }, "node 1 is stopping"},
@@ -131,8 +134,10 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
     SCOPED_TRACE(&each - cases);
     WellCluster cluster(each.nodes);
     each.change(cluster);
-    for (auto& [node, view] : cluster.views)
+    for (auto& [node, view] : cluster.views) {
+      view.client_tls = NodeView::Tls::kOff;  // as this release sends it, with the later fields
       view = decode_plain<NodeView>(encode_plain(view), "view").value();
+    }
     const StopVerdict verdict = judge_stop(cluster.registry, cluster.views, NodeId(2));
     EXPECT_TRUE(verdict.waiting_helps);
     if (each.obstacle.empty()) {

@@ -241,6 +241,7 @@ TEST_F(ChunksTest, ThatWereDeletedFromOutsideAreMissedBeforeAnotherCopyIsGivenUp
   for (uint32_t i = 0; i < 2; ++i)
     EXPECT_TRUE(store(n, i, chunks[i]).ok());
   write(put(body_of(n, chunks)));
+  set->repair().missing().files().checked = true;  // the fiber that checks them does not run here
   const auto expect_lacking = [&](const std::set<uint64_t>& lacking) {
     world.run([&] {
       EXPECT_EQ(set->copy_proof().answer({}).value().complete, lacking.empty());
