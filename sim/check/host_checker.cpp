@@ -65,6 +65,8 @@ void HostChecker::watch() {
   world_.at(world_.now() + kHostsPoll, [this] { watch(); });
   const placement::Registry& registry = cluster_.registry();
   if (registry.shards.empty()) return;
+  if (!has_seen_all_hosts_) factor_before_hosts_ = std::max(factor_before_hosts_, registry.factor);
+  has_seen_all_hosts_ = has_seen_all_hosts_ || has_all_hosts(registry);
   // Founders name their hosts one by one, and until then a replica may move to a shared one.
   knows_hosts_ =
       knows_hosts_ || (has_all_hosts(registry) &&
@@ -109,7 +111,8 @@ std::string HostChecker::wrong_copies() const {
   const size_t kept = may_have_fewer ? 1 : founded;
   const size_t min_copies =
       std::min<size_t>(registry.factor, std::max(by_host(registry.active()).size(), kept));
-  const size_t max_copies = std::max<size_t>(by_host(ever).size(), std::min(3U, plan_.founders()));
+  const size_t max_copies =
+      std::max<size_t>(by_host(ever).size(), std::min(factor_before_hosts_, plan_.founders()));
   if (registry.copies() >= min_copies && registry.copies() <= max_copies) return {};
   return fmt::format("the cluster counts on {} copies, not on {} to {}", registry.copies(),
                      min_copies, max_copies);

@@ -45,6 +45,9 @@ class HostChecker {
   const Plan& plan_;
   Cluster& cluster_;
   bool knows_hosts_ = false;  // the planner has had them, and has finished what it began before
+  bool has_seen_all_hosts_ = false;
+  // The most copies that were asked for while each founder could still pass for a host of its own.
+  uint32_t factor_before_hosts_ = 3;
   std::map<uint32_t, Seen> seen_;  // by shard
 };
 

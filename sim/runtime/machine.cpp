@@ -38,7 +38,10 @@ void Machine::boot(std::function<void(Runtime&)> main) {
 
 void Machine::look(const std::function<void()>& reading) {
   DRUMLIN_CHECK(running());
+  // A checker's reads are not the node's, so they must not bring a planned crash closer.
+  const uint64_t crash_in = std::exchange(crash_in_, 0);
   process_->aside(reading);
+  crash_in_ = crash_in;
 }
 
 Runtime& Machine::runtime() {
