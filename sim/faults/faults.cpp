@@ -149,13 +149,15 @@ void FaultDriver::carry_out(const Fault& fault) {
       if (valid(fault.a)) restart(fault.a);
       break;
     case FaultKind::kPartition:
-      world_.network().partition(members(fault.a, true), members(fault.a, false));
+      world_.network().partition(members(fault.a, true), members(fault.a, false),
+                                 static_cast<size_t>(fault.b));
       break;
     case FaultKind::kOneWay:
       world_.counters().injected("one_way");
       felt_before_ = world_.counters().get("partition").effective;
       one_way_ = true;
-      world_.network().block(members(fault.a, true), members(fault.a, false));
+      world_.network().block(members(fault.a, true), members(fault.a, false),
+                             static_cast<size_t>(fault.b));
       break;
     case FaultKind::kHeal:
       end_partitions();

@@ -43,6 +43,8 @@ void insert(Plan& plan, const Fault& fault) {
 
 namespace {
 
+constexpr int64_t kSmallPacketBytes = 1400;
+
 struct Family {
   std::string_view name;
   FaultKind kind;
@@ -82,6 +84,7 @@ class FaultDrawer {
       : rng_(rng),
         room_(rng.stream("room")),
         bits_(rng.stream("bits")),
+        packets_(rng.stream("packets")),
         files_(rng.stream("files")),
         loses_files_(files_.chance(1, 2)),
         scenario_(scenario),
@@ -309,7 +312,8 @@ class FaultDrawer {
       }
       case FaultKind::kPartition:
       case FaultKind::kOneWay:
-        put(at, kind, static_cast<uint32_t>(rng_.between(1, (1u << plan_.nodes) - 2)));
+        put(at, kind, static_cast<uint32_t>(rng_.between(1, (1u << plan_.nodes) - 2)),
+            packets_.chance(1, 4) ? kSmallPacketBytes : 0);
         put(at + away, FaultKind::kHeal);
         break;
       case FaultKind::kCut:
@@ -342,6 +346,7 @@ class FaultDrawer {
   Rng rng_;
   Rng room_;
   Rng bits_;  // that rot
+  Rng packets_;
   Rng files_;
   const bool loses_files_;  // `rot` strikes whole files
   const Scenario& scenario_;

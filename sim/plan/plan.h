@@ -120,7 +120,7 @@ enum class FaultKind : uint8_t {
   kNodeOff,   // it has no power for b ms; 0: until the operator starts it
   kLoseNode,  // its system drive is lost; b: 1: its data drives too; c: 1: even with a majority
   kFirewall,  // b: ms during which it cannot connect to other nodes, which still connect to it
-  // Networks
+  // Networks. b of the first two: if not 0, packets of up to so many bytes still pass.
   kPartition,   // a: bit set of nodes cut off from the others, both ways
   kOneWay,      // a: bit set of nodes whose messages to the others do not arrive
   kHeal,        // ends all partitions

@@ -43,8 +43,8 @@ Connection::~Connection() {
   network_.forget(id_);
 }
 
-bool Connection::passes(size_t from) const {
-  return !vanished_ && ways_[from].link->blocked_by.empty() && ends_[1 - from].host->up;
+bool Connection::passes(size_t from, size_t bytes) const {
+  return !vanished_ && network_.passes(*ways_[from].link, bytes) && ends_[1 - from].host->up;
 }
 
 void Connection::establish(uint64_t listener) {
@@ -231,7 +231,7 @@ bool Connection::arrive_first(size_t from) {
   Way& way = ways_[from];
   End& to = ends_[1 - from];
   const Packet packet = way.packets.front();
-  if (!passes(from)) {
+  if (!passes(from, packet.kind == Kind::kData ? packet.end - way.arrived : 0)) {
     hold(from);
     return false;
   }

@@ -44,7 +44,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   SimNetwork::Link& link(size_t from) { return *ways_[from].link; }
   Host& host(size_t end) { return *ends_[end].host; }
   uint16_t port(size_t end) const { return ends_[end].port; }
-  bool passes(size_t from) const;
+  bool passes(size_t from, size_t bytes = 0) const;
   // The client's end is open, and its confirmation is on the way to that listener.
   void establish(uint64_t listener);
   // The server's end waits in the backlog of a listener of `process`.

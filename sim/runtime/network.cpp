@@ -61,13 +61,14 @@ void SimNetwork::for_connections(const Do& action) {
 
 // -- Faults
 
-size_t SimNetwork::begin_block() {
+size_t SimNetwork::begin_block(size_t passing_bytes) {
+  passing_bytes_.push_back(passing_bytes);
   world_.counters().injected("partition");
   blocks_felt_.push_back(false);
   return blocks_felt_.size() - 1;
 }
 
-void SimNetwork::block(const Hosts& from, const Hosts& to, size_t number) {
+void SimNetwork::add_block(const Hosts& from, const Hosts& to, size_t number) {
   for_links(from, to, [&](const Host& source, const Host& target, Link& link) {
     link.blocked_by.push_back(number);
     ++blocks_;
@@ -75,14 +76,14 @@ void SimNetwork::block(const Hosts& from, const Hosts& to, size_t number) {
   });
 }
 
-void SimNetwork::block(const Hosts& from, const Hosts& to) {
-  block(from, to, begin_block());
+void SimNetwork::block(const Hosts& from, const Hosts& to, size_t passing_bytes) {
+  add_block(from, to, begin_block(passing_bytes));
 }
 
-void SimNetwork::partition(const Hosts& one, const Hosts& other) {
-  const size_t number = begin_block();
-  block(one, other, number);
-  block(other, one, number);
+void SimNetwork::partition(const Hosts& one, const Hosts& other, size_t passing_bytes) {
+  const size_t number = begin_block(passing_bytes);
+  add_block(one, other, number);
+  add_block(other, one, number);
 }
 
 void SimNetwork::unblock(const Hosts& from, const Hosts& to) {
@@ -132,6 +133,12 @@ bool SimNetwork::sound(const Host& from, const Host& to) const {
   return row[to.index]->blocked_by.empty() && !model.clogged && model.slowed_by == Duration(0) &&
          model.reset_per_million == 0 && model.corrupt_per_million == 0 &&
          model.latency_max == model_.link.latency_max;
+}
+
+bool SimNetwork::passes(const Link& link, size_t bytes) const {
+  return std::ranges::all_of(link.blocked_by, [&](size_t number) {
+    return passing_bytes_[number] > 0 && bytes <= passing_bytes_[number];
+  });
 }
 
 void SimNetwork::felt(Link& link) {

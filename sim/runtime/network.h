@@ -64,9 +64,10 @@ class SimNetwork {
   // -- Faults. Addresses must exist.
 
   // Blocks all packets from `from` to `to`. Calls are counted; a host always reaches itself.
-  void block(const Hosts& from, const Hosts& to);
+  // `passing_bytes`: if not 0, packets of up to this size still pass, as with a wrong MTU.
+  void block(const Hosts& from, const Hosts& to, size_t passing_bytes = 0);
   // Blocks both directions.
-  void partition(const Hosts& one, const Hosts& other);
+  void partition(const Hosts& one, const Hosts& other, size_t passing_bytes = 0);
   void unblock(const Hosts& from, const Hosts& to);  // undoes one block() of each pair
   void heal();                                       // undoes all calls
   // Undoes them, except for links with a machine of the other site (sites.h).
@@ -109,6 +110,7 @@ class SimNetwork {
   Link& link(const Host& from, const Host& to);
   // Latency of a packet sent now, without its transmission time.
   Duration latency(Link& link, Rng& rng);
+  bool passes(const Link& link, size_t bytes) const;
   // Counts the block of this link as effective, since it has stopped a packet.
   void felt(Link& link);
   const NetworkModel& model() const { return model_; }
@@ -133,8 +135,8 @@ class SimNetwork {
   void for_links(const Hosts& from, const Hosts& to, const Do& action);
   template <typename Do>
   void for_connections(const Do& action);
-  void block(const Hosts& from, const Hosts& to, size_t number);
-  size_t begin_block();
+  void add_block(const Hosts& from, const Hosts& to, size_t number);
+  size_t begin_block(size_t passing_bytes);
   Host& must_find(const std::string& ip) const;
   void set_model(const Host& from, const Host& to, Link& link, const LinkModel& model);
   void release_held();
@@ -153,8 +155,9 @@ class SimNetwork {
   std::vector<uint16_t> next_port_;  // per host
   uint64_t next_connection_ = 1;
   uint64_t listeners_made_ = 0;
-  uint64_t blocks_ = 0;            // number of blocked pairs over all calls
-  std::vector<bool> blocks_felt_;  // by number of the call: whether it was effective
+  uint64_t blocks_ = 0;                // number of blocked pairs over all calls
+  std::vector<bool> blocks_felt_;      // by number of the call: whether it was effective
+  std::vector<size_t> passing_bytes_;  // by that number
   uint32_t moves_ = 0;
 };
 

@@ -15,6 +15,8 @@ class Channel {
   virtual ~Channel() = default;
 
   virtual bool connected(Lane lane) const = 0;
+  // Whether it is not connected although small packets pass.
+  virtual bool loses_large_packets() const { return false; }
 
   // Sends a request, and yields until the reply. kUnavailable: the request was not
   // sent. kOutcomeUnknown: it may have arrived. kInvalidArgument: it does not fit a frame. The

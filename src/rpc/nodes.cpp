@@ -15,6 +15,11 @@ bool Nodes::connected(NodeId node, Lane lane) const {
   return peer == peers_.end() ? node == self_ : peer->second->connected(lane);
 }
 
+bool Nodes::loses_large_packets(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer != peers_.end() && peer->second->loses_large_packets();
+}
+
 std::vector<NodeId> Nodes::connected_peers() const {
   std::vector<NodeId> out = peers();
   std::erase_if(out, [this](NodeId node) { return !connected(node); });

@@ -34,6 +34,7 @@ class Nodes final : public Handler {
   // This node is always connected. One that is new, or was removed, never is.
   bool connected(NodeId node, Lane lane = Lane::kControl) const;
   std::vector<NodeId> connected_peers() const;
+  bool loses_large_packets(NodeId node) const;  // as Channel's
 
   // Yields. Errors as Channel::call() and decode_message().
   template <typename Request, typename R = std::remove_cvref_t<Request>>

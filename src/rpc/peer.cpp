@@ -9,6 +9,12 @@
 #include "rpc/session_frames.h"
 
 namespace drumlin::rpc {
+namespace {
+
+// Fills a jumbo frame, the largest packet of usual networks.
+constexpr size_t kControlPingBytes = 9216;
+
+}  // namespace
 
 // One call, stored on the caller's stack.
 struct Peer::Call {
@@ -107,7 +113,15 @@ void Peer::stop() {
 }
 
 bool Peer::connected(Lane lane) const {
-  return lanes_[static_cast<size_t>(lane)]->frames != nullptr;
+  return is_open(*lanes_[static_cast<size_t>(lane)]);
+}
+
+bool Peer::is_open(const LaneState& state) const {
+  return state.frames != nullptr && silences_ == 0;
+}
+
+bool Peer::loses_large_packets() const {
+  return silences_ >= 2;
 }
 
 size_t Peer::queued_bytes() const {
@@ -128,7 +142,7 @@ bool Peer::is_full(const LaneState& state) const {
 bool Peer::send(Lane lane, uint8_t kind, Rope payload) {
   const NoYield no_yield;
   LaneState& state = *lanes_[static_cast<size_t>(lane)];
-  if (state.frames == nullptr || is_full(state)) return false;
+  if (!is_open(state) || is_full(state)) return false;
   Frame frame{FrameType::kMessage, kind, Code::kOk, 0, std::move(payload)};
   state.queued_bytes += frame.wire_bytes();
   state.queue.push_back(std::move(frame));
@@ -147,7 +161,7 @@ bool Peer::has_room(const Load& load, size_t bytes) const {
 Status Peer::await_turn(Load& load, const LaneState& state, size_t bytes, Instant deadline) {
   Status usable;
   for (bool first = true;; first = false) {
-    if (state.frames == nullptr) {
+    if (!is_open(state)) {
       usable = {Code::kUnavailable, "node " + node_.to_string() + " is not connected"};
     } else if (is_full(state)) {
       usable = {Code::kUnavailable, "the queue to node " + node_.to_string() + " is full"};
@@ -203,7 +217,7 @@ Result<Blob> Peer::call_once(Kind kind, Rope payload, Instant deadline, bool& bu
   const Rank rank = rank_of(kind.number, kind.prompt);
   Load& load = rank == Rank::kPrompt ? prompt_ : rank == Rank::kUnlocking ? unlocking_ : waiting_;
   if (Status turn = await_turn(load, state, bytes, deadline); !turn.ok()) {
-    busy = state.frames != nullptr && is_full(state);
+    busy = is_open(state) && is_full(state);
     return turn;
   }
   const Permit turn(*this, load, bytes);
@@ -251,6 +265,8 @@ void Peer::run_lane(Lane lane) {
     const Instant began = runtime_.clock().now();
     const Status ended = run_connection(state, lane);
     if (stopping_.cancelled()) return;
+    // Without a handshake nothing shows that small packets pass.
+    if (lane == Lane::kControl && state.heard < began) silences_ = std::min(silences_, 1U);
     // Only the dialing node detects a wrong secret, so it must log the failure.
     const bool refused = lane == Lane::kControl && ended.is(Code::kRefused);
     if (!std::exchange(was_refused, refused) && refused) {
@@ -392,6 +408,8 @@ void Peer::ask(LaneState& state) {
   state.asked = runtime_.clock().now();
   state.ping = next_call_++;
   Frame frame{FrameType::kRequest, kPing, Code::kOk, state.ping, {}};
+  if (&state == lanes_[static_cast<size_t>(Lane::kControl)].get())
+    frame.payload.own().resize(kControlPingBytes);
   state.queued_bytes += frame.wire_bytes();
   state.queue.push_back(std::move(frame));
 }
@@ -434,12 +452,17 @@ void Peer::close_doubted_lanes() {
 }
 
 void Peer::read_replies(LaneState& state, Frames& frames) {
+  const bool is_control = &state == lanes_[static_cast<size_t>(Lane::kControl)].get();
   for (;;) {
     auto frame = frames.read();
-    if (frame.is(Code::kTimeout)) runtime_.probe("rpc.silent_connection");
+    if (frame.is(Code::kTimeout)) {
+      runtime_.probe("rpc.silent_connection");
+      if (is_control) ++silences_;
+    }
     if (!frame.ok() || !admission_.current(state.who)) return;
     state.heard = runtime_.clock().now();
     if (frame->type != FrameType::kReply) return;  // acceptors send only replies
+    if (is_control) silences_ = 0;
     if (frame->kind == kPing) hear_clock(state, *frame);
     const auto call = calls_.find(frame->call);
     if (call == calls_.end()) {

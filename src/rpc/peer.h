@@ -6,6 +6,9 @@
 // behind chunks. The chunk lane is dialled at the first call for it. While it is not connected, and
 // towards older nodes, those calls take the bulk lane.
 //
+// The pings of the control lane are large. A link that loses large packets, as with a wrong MTU,
+// therefore stops the heartbeats too, and the node counts as cut off instead of failing every write.
+//
 // Messages are dropped when the connection is down or the queue is full, as Raft expects of a
 // network. Calls have a deadline, and report whether the outcome is known.
 #pragma once
@@ -70,7 +73,10 @@ class Peer final : public Channel {
   void set_endpoint(Endpoint endpoint) { endpoint_ = std::move(endpoint); }
 
   NodeId node() const { return node_; }
+  // After the control lane has fallen silent, no lane counts as connected until a ping is answered.
   bool connected(Lane lane) const override;
+  // Handshakes succeed again and again, but no ping is answered.
+  bool loses_large_packets() const override;
   size_t calls_in_progress() const { return waiting_.calls + prompt_.calls + unlocking_.calls; }
   size_t queued_bytes() const;  // on all lanes
   // The peer's clock, known from its answers to our pings.
@@ -90,6 +96,7 @@ class Peer final : public Channel {
   struct Call;
   struct LaneState;
   class Permit;
+  bool is_open(const LaneState& state) const;
   void run_lane(Lane lane);
   Status run_connection(LaneState& state, Lane lane);
   Result<std::unique_ptr<Stream>> connect();
@@ -118,6 +125,7 @@ class Peer final : public Channel {
   Rng pauses_;
   std::array<std::unique_ptr<LaneState>, kLanes> lanes_;
   std::optional<Instant> control_lost_;  // when the control lane last lost its connection
+  uint32_t silences_ = 0;  // control connections in a row that timed out, since the last answer
   PeerClock clock_;
   std::map<uint64_t, Call*> calls_;
   uint64_t next_call_ = 1;
