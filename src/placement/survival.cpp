@@ -1,8 +1,10 @@
 #include "placement/survival.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "placement/slots.h"
 
@@ -23,6 +25,32 @@ Survival survival_of(const Registry& registry) {
   out.nodes_of_bodies = std::min(out.nodes_of_bodies, coded.nodes);
   out.zones_of_bodies = std::min(out.zones_of_bodies, coded.zones);
   out.hosts_of_bodies = std::min(out.hosts_of_bodies, coded.hosts);
+  return out;
+}
+
+std::optional<VitalZone> vital_zone(const Registry& registry) {
+  std::map<std::string, size_t> hosts;
+  for (const NodeId node : registry.one_per_host(registry.active()))
+    ++hosts[registry.nodes.at(node).zone];
+  const size_t copies = registry.copies();
+  if (hosts.size() < 3 || copies < 3) return std::nullopt;
+  size_t possible = 0;  // voters, of which no zone has too many
+  for (const auto& [zone, count] : hosts)
+    possible += std::min(count, (copies - 1) / 2);
+  std::optional<VitalZone> out;
+  for (const auto& [zone, count] : hosts) {
+    VitalZone found{zone, 0, possible < copies && count > (copies - 1) / 2};
+    const auto is_inside = [&](NodeId node) {
+      const auto record = registry.nodes.find(node);
+      return record != registry.nodes.end() && record->second.zone == found.name;
+    };
+    for (const ShardRecord& shard : registry.shards) {
+      const auto inside = static_cast<size_t>(std::ranges::count_if(shard.voters, is_inside));
+      if (inside > 1 && 2 * inside >= shard.voters.size()) ++found.shards;
+    }
+    const auto weight = [](const VitalZone& of) { return std::pair(of.is_unavoidable, of.shards); };
+    if (weight(found) > weight(out.value_or(VitalZone()))) out = std::move(found);
+  }
   return out;
 }
 

@@ -1,13 +1,16 @@
-// What a cluster survives once its moves and conversions have ended. Pure.
+// What a cluster survives. Pure.
 #pragma once
 
 #include <cstddef>
+#include <optional>
+#include <string>
 
 #include "placement/registry.h"
 
 namespace drumlin::placement {
 
-// Each number says how many may fail, whichever they are.
+// Once its moves and conversions have ended. Each number says how many may fail, whichever they
+// are.
 struct Survival {
   size_t nodes = 0;            // while all shards serve, and keep every acknowledged write
   size_t nodes_of_bodies = 0;  // while the bytes of each large body still exist
@@ -16,5 +19,16 @@ struct Survival {
   bool operator==(const Survival&) const = default;
 };
 Survival survival_of(const Registry& registry);
+
+// One of three or more zones, whose loss would stop shards that survive the loss of any one node.
+struct VitalZone {
+  std::string name;
+  size_t shards = 0;  // that depend on it now, by their voters
+  // The other zones have too few hosts, so this holds for all shards once the moves have ended.
+  bool is_unavoidable = false;
+  bool operator==(const VitalZone&) const = default;
+};
+// The one on which most shards depend.
+std::optional<VitalZone> vital_zone(const Registry& registry);
 
 }  // namespace drumlin::placement

@@ -9,6 +9,7 @@
 #include "node/admin/capacity.h"
 #include "placement/changes.h"
 #include "placement/disks.h"
+#include "placement/survival.h"
 
 namespace drumlin::node {
 namespace {
@@ -221,6 +222,11 @@ class ClusterPage {
     }
     if (zones.size() == 2)
       out.emplace_back("with two zones, the loss of one stops shards: add a third");
+    if (const auto zone = placement::vital_zone(registry_); zone && zone->is_unavoidable) {
+      out.emplace_back(fmt::format(
+          "with {} copies, the loss of zone \"{}\" stops the cluster: add a node in another zone",
+          registry_.copies(), zone->name));
+    }
     return out;
   }
 
