@@ -20,7 +20,25 @@ ClockChecker::Errors range_of(const std::vector<ClockChecker::Errors>& clocks) {
   return out;
 }
 
+std::vector<EarlyEndChecker::Clock> ahead_of(const std::vector<ClockChecker::Errors>& clocks) {
+  std::vector<EarlyEndChecker::Clock> out;
+  out.reserve(clocks.size());
+  for (const ClockChecker::Errors& clock : clocks)
+    out.push_back({clock.max, clock.lasting, clock.like_a_stop});
+  return out;
+}
+
 }  // namespace
+
+void ClockChecker::stamped(NodeId node, GroupId group, const shard::EntryTime& time, size_t clocks,
+                           std::optional<shard::LogTime> applied) {
+  goes_by(node, time.stamp, clocks);
+  early_ends_.stamped(node, group, time, applied, now_());
+}
+
+void ClockChecker::believes_clocks() {
+  early_ends_.believes(ahead_of(errors_()));
+}
 
 void ClockChecker::knows_members(NodeId node, size_t members) {
   // The earlier majority was one of other nodes.
@@ -29,6 +47,10 @@ void ClockChecker::knows_members(NodeId node, size_t members) {
 
 void ClockChecker::goes_by(NodeId node, WallTime time, size_t clocks) {
   const std::vector<Errors> errors = errors_();
+  early_ends_.saw(ahead_of(errors),
+                  members_.empty() || std::ranges::any_of(members_, [](const auto& each) {
+                    return each.second <= 1;
+                  }));
   const Duration ahead = time - now_();
   const size_t members = members_.contains(node) ? members_.at(node) : errors.size();
   if (2 * clocks <= members) return judge_minority(node, ahead, errors);

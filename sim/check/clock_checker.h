@@ -8,6 +8,7 @@
 
 #include "base/strong_id.h"
 #include "base/time.h"
+#include "sim/check/early_end_checker.h"
 #include "sim/check/verdict.h"
 
 namespace drumlin::sim {
@@ -18,9 +19,13 @@ class ClockChecker {
   struct Errors {
     Duration min{};
     Duration max{};
+    Duration lasting{};      // the smallest within the last kLasting
+    Duration like_a_stop{};  // the largest of those up to like_a_stop()
   };
   // A node's knowledge of other clocks may be this old.
   static constexpr Duration kMemory = 8s;
+  // So a step may count after the clocks have shown it for only this long.
+  static constexpr Duration kLasting = kClockSteps.step_wait - kMemory;
 
   ClockChecker(Verdict& verdict, std::function<WallTime()> now,
                std::function<std::vector<Errors>()> errors)
@@ -30,6 +35,11 @@ class ClockChecker {
   // a possible median of that many clocks. A node that reaches only a minority of the clocks must
   // follow the last time that a majority confirmed.
   void goes_by(NodeId node, WallTime time, size_t clocks);
+  // The same for the time of an entry, which EarlyEndChecker judges too.
+  void stamped(NodeId node, GroupId group, const shard::EntryTime& time, size_t clocks,
+               std::optional<shard::LogTime> applied);
+  void believes_clocks();
+  Duration like_a_stop() const { return early_ends_.like_a_stop(); }
   // Records the size of the cluster that the node knows, which decides what a majority is.
   void knows_members(NodeId node, size_t members);
   // Records that a majority of the clocks agrees with the node's time.
@@ -45,6 +55,7 @@ class ClockChecker {
   void judge_minority(NodeId node, Duration ahead, const std::vector<Errors>& errors);
 
   Verdict& verdict_;
+  EarlyEndChecker early_ends_{verdict_};
   std::map<NodeId, Confirmed> confirmed_;
   std::map<NodeId, size_t> members_;
   std::function<WallTime()> now_;

@@ -82,7 +82,12 @@ bool History::told_before(uint32_t shard, LogIndex index, const shard::Command& 
   auto& times = log_times_[shard];
   shard::LogTime time = times.empty() ? shard::LogTime() : times.rbegin()->second;
   const bool corrects = holds_alternative<shard::CorrectTime>(command.payload);
-  corrects ? time.correct(command.log_time) : time.pass(command.log_time);
+  uint32_t& level = levels_[shard];
+  const bool has_bounds = level >= shard::kTimeBounds;
+  has_bounds ? time.pass({command.log_time, command.doubt}, corrects)
+             : time.pass_at_older_level(command.log_time, corrects);
+  if (const auto* raise = get_if<shard::RaiseLevel>(&command.payload))
+    level = std::max(level, raise->level);
   times[index] = time;
   const WallTime now = time.instant;
   const shard::RequestDigest request = shard::request_of(command.payload);
@@ -95,7 +100,8 @@ bool History::told_before(uint32_t shard, LogIndex index, const shard::Command& 
                            holds_alternative<shard::Decide>(command.payload);
     const bool final =
         transacts ? reply.detail == shard::Detail::kAnswered : reply.code == Code::kOk || !uploads;
-    if (reply.code != Code::kAborted && final) told_[{shard, request}] = {bytes, now};
+    const WallTime latest = has_bounds ? std::max(now, command.log_time) : now;
+    if (reply.code != Code::kAborted && final) told_[{shard, request}] = {bytes, latest};
     return false;
   }
   verdict_.evaluated("retry");

@@ -294,6 +294,7 @@ class History {
   // "bucket/key" that a batch or transaction may have written. Timelines lack those writes.
   std::set<std::string, std::less<>> transacted_;
   std::vector<std::map<LogIndex, shard::LogTime>> log_times_;  // per shard, as apply sees it
+  std::map<uint32_t, uint32_t> levels_;  // of each shard, after the entries in log_times_
 };
 
 template <typename T, typename Fits>

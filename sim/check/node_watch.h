@@ -65,9 +65,12 @@ class NodeWatch : public replica::ReplicaObserver {
     checker_.became_leader(node_, group, term, last);
     publish(What::kElected, group, term, last);
   }
-  void stamped(GroupId /*group*/, WallTime time, size_t clocks) override {
-    if (detached_) return;
-    clocks_.goes_by(node_, time, clocks);
+  void stamped(GroupId group, const shard::EntryTime& time, size_t clocks,
+               std::optional<shard::LogTime> applied) override {
+    if (!detached_) clocks_.stamped(node_, group, time, clocks, applied);
+  }
+  void believes_clocks() override {
+    if (!detached_) clocks_.believes_clocks();
   }
   void appended(GroupId group, std::span<const raft::Entry> entries) override {
     if (detached_) return;

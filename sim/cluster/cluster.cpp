@@ -82,9 +82,12 @@ Cluster::Cluster(World& world, const Plan& plan, Verdict& verdict, observe::LogS
           [this] {
             std::vector<ClockChecker::Errors> out;
             for (const auto& slot : slots_) {
-              const auto [least, most] =
-                  slot->machine.wall_errors(world_.now() - ClockChecker::kMemory);
-              out.push_back({least, most});
+              const Machine& machine = slot->machine;
+              const Instant known = world_.now() - ClockChecker::kMemory;
+              const auto [least, most] = machine.wall_errors(known);
+              out.push_back({least, most,
+                             machine.wall_errors(world_.now() - ClockChecker::kLasting).first,
+                             machine.wall_errors(known, clocks_.like_a_stop()).second});
             }
             return out;
           }),

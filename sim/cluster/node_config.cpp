@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "bodies/log/compress.h"
+#include "sim/check/early_end_checker.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/node_hooks.h"
 #include "sim/plan/draw_drill.h"
@@ -67,6 +68,8 @@ node::Config make_config(const Plan& plan, uint32_t site, uint32_t node) {
   config.lifecycle_day = kSimulatedDay;
   config.timers.leftovers = 2s;
   config.timers.scrub = 5s;
+  config.timers.clock_step = kClockSteps.step_wait;
+  config.timers.ordinary_stop = kClockSteps.ordinary_stop;
   config.limits.scrub_bytes_per_s = uint64_t{plan.scrub_kib} << 10;
   config.log_level = "debug";
   config.log_lines_per_s = 0;

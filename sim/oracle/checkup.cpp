@@ -211,6 +211,7 @@ class Examination {
     for (const NodeId node : registry.active())
       zones.insert(registry.nodes.at(node).zone);
     must("two_zones", zones.size() == 2);
+    may("zone_vital", zones.size() > 2);
     must("coding_degraded", truth_.coded(self()).degraded > 0);
     may("coding_degraded", some_away && !truth_.knows_bodies());
     const bool some_leave = registry.active().size() < registry.nodes.size();
@@ -234,6 +235,8 @@ class Examination {
     may("site_lagging", some_away || truth_.clocks_apart() > kHalfOfUnusualLag);
     may("site_writes_stopped", plan_.max_lag_ms != 0 && some_away);
     may("clock_wrong", plan_.has(FaultKind::kClock));
+    const Duration before_start = cluster_.last_boot().time_since_epoch();
+    may("clock_jumped", plan_.has(FaultKind::kClock) || before_start > kClockSteps.ordinary_stop);
     may("cluster_secret_changing", plan_.has(FaultKind::kChangeSecret));
     may("host_shared", plan_.has_hosts());
     const Machine& machine = cluster_.machine(node_);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "sim/plan/draw_faults.h"
 
@@ -92,10 +93,15 @@ class ThemeFaults {
       const int64_t minutes = far ? between(21, 120) : between(2, 8);
       const int64_t offset = minutes * (rng_.chance(2, 3) ? 60'000 : -60'000);
       const uint32_t lasts = far ? between(1000, 2000) : between(2000, 4000);
+      // Or a node starts with the wrong time, which it then cannot compare with its earlier one.
+      const bool starts = rng_.chance(1, 2);
+      const uint32_t starter = static_cast<uint32_t>(std::countr_zero(nodes)) + 1;
       if (nodes != all) {
-        isolate(at, nodes, 3000 + lasts);
+        const uint32_t cut_off = starts ? 1U << (node() - 1) : nodes;
+        isolate(at, cut_off, 3000 + lasts);
         at += 3000;
       }
+      if (starts) restart(at - 300, starter, 400);
       for (uint32_t n = 1; n <= plan_.nodes; ++n) {
         if (((nodes >> (n - 1)) & 1) == 0) continue;
         add(at, FaultKind::kClock, n, offset);

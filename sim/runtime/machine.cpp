@@ -96,10 +96,10 @@ Duration Machine::wall_error() const {
   return host_.wall.error(world_.now());
 }
 
-std::pair<Duration, Duration> Machine::wall_errors(Instant since) const {
-  std::pair<Duration, Duration> out(wall_error(), wall_error());
-  const auto count = [&out](Duration error) {
-    out = {std::min(out.first, error), std::max(out.second, error)};
+std::pair<Duration, Duration> Machine::wall_errors(Instant since, Duration limit) const {
+  std::pair<Duration, Duration> out(Duration::max(), Duration::min());
+  const auto count = [&out, limit](Duration error) {
+    if (error <= limit) out = {std::min(out.first, error), std::max(out.second, error)};
   };
   Instant end = world_.now();
   WallClock clock = host_.wall;

@@ -81,7 +81,8 @@ class Machine {
   void set_clock(Duration offset, int32_t drift_ppm);
   Duration wall_error() const;
   // The smallest and largest error of the wall clock since then.
-  std::pair<Duration, Duration> wall_errors(Instant since) const;
+  // Errors above `limit` are left out.
+  std::pair<Duration, Duration> wall_errors(Instant since, Duration limit = Duration::max()) const;
   uint64_t clock_changes() const { return clocks_before_.size(); }
   int32_t drift_ppm() const { return host_.wall.drift_ppm; }
   // Each event of the process takes this long from now on; 0: normal.

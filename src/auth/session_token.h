@@ -33,6 +33,8 @@ struct Session {
   std::vector<std::string> groups = {};
   std::vector<std::string> policies = {};
   std::string parent_stamp = {};  // empty in tokens of earlier releases
+  // From when `expires` was counted. Zero in tokens of earlier releases.
+  WallTime begins{};
   // The rest is not sealed. For a token without a stamp: the latest time it can have been issued.
   WallTime issued_by{};
   bool from_cookie = false;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "auth/sigv4.h"
 #include "base/hash/aead.h"
 #include "base/hash/digest.h"
 #include "base/tenant.h"
@@ -98,6 +99,11 @@ WallTime Authenticator::now() const {
   return agreed.ok() ? *agreed : runtime_.clock().wall();
 }
 
+WallTime Authenticator::latest() const {
+  const auto latest = store_.ask(store::GetTime{.latest = true}, store::for_front(kNever));
+  return latest.ok() ? *latest : runtime_.clock().wall();
+}
+
 Result<Authenticator::Key> Authenticator::find_lasting_key(std::string_view access_key,
                                                            Instant deadline) {
   if (access_key == root_->all().front().access_key) return root_keys_.front();
@@ -151,7 +157,7 @@ Result<Authenticator::Key> Authenticator::find_key_of_user(std::string_view acce
   }
   Key out = cached->second.key;
   const WallTime expires = out.who.credential->key_expires;
-  if (expires != WallTime() && expires <= now()) return unknown_caller();
+  if (expires != WallTime() && expires <= latest()) return unknown_caller();
   return out;
 }
 
@@ -218,8 +224,13 @@ Result<auth::Principal> Authenticator::user_of(const auth::Session& session, Ins
 
 Result<auth::Principal> Authenticator::principal_of(const auth::Session& session,
                                                     Instant deadline) {
-  if (session.expires <= now())
+  const WallTime time = latest();
+  if (session.expires <= time)
     return Status(Code::kFailedPrecondition, "the session expired at " + rfc3339(session.expires));
+  if (session.begins > time + auth::kMaxClockSkew) {
+    return Status(Code::kFailedPrecondition,
+                  "the session was issued while the clocks were ahead: ask for a new one");
+  }
   auth::Principal who;
   auth::Credential credential;
   std::vector<auth::Rights::Limit> limits;
@@ -357,10 +368,10 @@ std::string Authenticator::issue(auth::Session& session, Duration lifetime,
     session.access_key +=
         kTemporaryKeyAlphabet[static_cast<unsigned char>(c) % kTemporaryKeyAlphabet.size()];
   }
-  const WallTime time = now();
   // One that is derived from another keeps its time, by which policies revoke both.
-  if (session.issued == WallTime()) session.issued = time;
-  session.expires = time + lifetime;
+  if (session.issued == WallTime()) session.issued = now();
+  session.begins = latest();
+  session.expires = session.begins + lifetime;
   if (!session.sealed_by) session.sealed_by = root_->issuing();
   const std::string nonce = runtime_.secure_bytes(kAeadNonceBytes);
   return tokens_.seal(session, nonce, use);

@@ -69,6 +69,8 @@ class Authenticator {
     return providers_ != nullptr && providers_->has_providers() ? providers_ : nullptr;
   }
   WallTime now() const;  // of the cluster
+  // The latest that the time can be. Keys and sessions end by it.
+  WallTime latest() const;
 
  private:
   struct Bearer {

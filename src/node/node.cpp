@@ -41,6 +41,7 @@ replica::Options replica_options(const Config& config) {
   out.reader_patience = config.timers.reader_patience;
   out.draft_patience = config.timers.draft_patience;
   out.leftovers = config.timers.leftovers;
+  out.clock_steps = {config.timers.clock_step, config.timers.ordinary_stop};
   out.feeds = {config.changes_kept, config.changes_bytes, config.consumer_bytes,
                config.backup_bytes, config.site_feed_bytes};
   out.scrub = config.timers.scrub;

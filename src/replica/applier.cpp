@@ -227,10 +227,10 @@ void Applier::in_job(const std::function<Status()>& work) {
   if (!status.ok()) kv_is_broken(services_, status);
 }
 
-Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits) {
+Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits, WallTime earliest) {
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   const shard::Keys now = keys();
-  const WallTime date = time().date;
+  const WallTime date = std::min(time().date, earliest);
   const shard::ShardSite role = site();
   const auto find = [&]() -> Result<Leftovers> {
     DRUMLIN_ASSIGN(shard::Leftovers bodies, shard::leftovers(*view, now));

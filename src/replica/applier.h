@@ -104,8 +104,8 @@ class Applier {
   struct Leftovers : shard::Leftovers {
     std::vector<shard::Payload> upkeep;  // see shard/upkeep.h
   };
-  Leftovers leftovers(
-      const shard::FeedLimits& limits);  // empty if their rows are damaged and the node can go on
+  // Empty if their rows are damaged and the node can go on. `earliest`: that the time can be.
+  Leftovers leftovers(const shard::FeedLimits& limits, WallTime earliest);
 
   // Answers from the state that is applied when the query runs. May yield. Errors of
   // shard::Shard::query; kCorrupt if the body is damaged; kTimeout if the query has not begun by

@@ -4,10 +4,12 @@
 
 namespace drumlin::replica {
 
-ClusterTime::ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers)
+ClusterTime::ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers,
+                         TimeBounds::Options steps)
     : runtime_(runtime),
       observer_(observer),
       self_(self),
+      bounds_(TimeBounds(steps)),
       own_gauge_(observer.metrics.gauge(
           "drumlin_clock_offset_seconds",
           "How far this node's clock is ahead of the median of the cluster's clocks")),
@@ -60,6 +62,10 @@ ClusterTime::Median ClusterTime::median(const Readings& readings) const {
   const WallTime high = times[times.size() / 2];
   const bool majority = times.size() > silent;
   Median out{low, high, high - low, times.size(), majority, runtime_.clock().now()};
+  out.majority = majority;
+  const size_t quorum = ((times.size() + silent) / 2) + 1;
+  out.shown =
+      majority ? TimeRange{times[times.size() - quorum], times[quorum - 1]} : TimeRange{low, high};
   if (agreed_) {
     out.earliest = out.latest = majority ? out.nearest(*agreed_) : *agreed_;
   } else if (out.clocks == 1) {
@@ -87,18 +93,55 @@ ClusterTime::Report ClusterTime::report() const {
   const Readings readings = read();
   const WallTime own = at_zero(readings.at(self_).time);
   const WallTime middle = median(readings).nearest(own);
-  Report out{now(), own - middle, {}};
+  Report out{now(), own - middle, {}, bounds_.get().step(runtime_.clock().now())};
   for (const auto& [node, reading] : readings) {
     if (node != self_) out.peers.push_back({node, at_zero(reading.time) - middle});
   }
   return out;
 }
 
+TimeRange ClusterTime::range(const Clock& clock, WallTime time) const {
+  return bounds_.get().range(clock.now(), time);
+}
+
+std::optional<TimeBounds::Record> ClusterTime::record() const {
+  return bounds_.get().record(runtime_.clock().now());
+}
+
+void ClusterTime::resume(TimeBounds::Record record) {
+  TimeBounds bounds = bounds_.get();
+  bounds.resume(runtime_.clock().now(), record);
+  bounds_.set(bounds);
+}
+
+void ClusterTime::observe(TimeRange shown, bool majority) {
+  using Witnesses = TimeBounds::Witnesses;
+  const Instant now = runtime_.clock().now();
+  first_look_ = first_look_.value_or(now);
+  const bool has_waited = now - *first_look_ > rpc::PeerClock::kSilence;
+  const Witnesses few = has_waited ? Witnesses::kAllThatRun : Witnesses::kFew;
+  TimeBounds bounds = bounds_.get();
+  bounds.observe(now, shown, majority ? Witnesses::kMajority : few);
+  bounds_.set(bounds);
+  const std::optional<TimeBounds::Step> step = bounds.step(now);
+  if (has_jumped_ == step.has_value()) return;
+  has_jumped_ = step.has_value();
+  if (!step) return observer_.log.info("clock", "the time is no longer in doubt", {});
+  runtime_.probe("clock.jumped");
+  observer_.log.warn("clock",
+                     "the time has jumped, or the node was stopped for long: nothing ends because "
+                     "of that until it has lasted for timers.clock_step_ms. Check the date",
+                     {{"step_s", to_seconds(step->size)}});
+}
+
 void ClusterTime::look() {
-  if (peers_.empty()) return;
+  const WallTime own = runtime_.clock().wall();
+  if (peers_.empty()) return observe({own, own}, /*majority=*/true);
   const Readings readings = read();
   const Median found = median(readings);
   median_.set(found);
+  const Duration up = runtime_.clock().now().time_since_epoch();
+  observe({found.shown.earliest + up, found.shown.latest + up}, found.majority);
   const WallTime middle = found.nearest(at_zero(readings.at(self_).time));
   if (found.sure) agreed_ = middle;
   Duration furthest{};

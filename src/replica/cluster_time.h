@@ -6,6 +6,8 @@
 // them. So two remaining nodes keep the time on which three had agreed. The same applies without
 // answers from a majority. A node that has never agreed with others uses its own clock. See
 // decision 26.
+//
+// The median itself can jump. range() tells what the time can be then.
 #pragma once
 
 #include <algorithm>
@@ -18,6 +20,7 @@
 #include "base/concurrency/guarded.h"
 #include "base/strong_id.h"
 #include "observe/observer.h"
+#include "replica/time/time_bounds.h"
 #include "rpc/peer_clock.h"
 #include "runtime/runtime.h"
 
@@ -29,7 +32,8 @@ class ClusterTime {
 
   // The clocks of all other nodes. They must outlive this object.
   using Peers = std::map<NodeId, const rpc::PeerClock*>;
-  ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers);
+  ClusterTime(Runtime& runtime, observe::Observer observer, NodeId self, Peers peers,
+              TimeBounds::Options steps = {});
   void set_peers(Peers peers);
   // The nodes of one host have one clock, which counts once. A node without a host has its own.
   using Hosts = std::map<NodeId, std::string>;
@@ -48,6 +52,11 @@ class ClusterTime {
   // The same for any reactor of the node, with its clock.
   Now now(const Clock& clock) const;
 
+  // These three are as TimeBounds', which has seen each look(). `time`: of now().
+  TimeRange range(const Clock& clock, WallTime time) const;
+  std::optional<TimeBounds::Record> record() const;
+  void resume(TimeBounds::Record record);
+
   // Called with each tick. Reads all clocks, updates the metrics, and logs when a clock becomes
   // wrong or right again. Does not yield.
   void look();
@@ -60,6 +69,7 @@ class ClusterTime {
     Now now;
     Duration own{};             // how far our clock is ahead of the median
     std::vector<Offset> peers;  // the nodes that answer
+    std::optional<TimeBounds::Step> step;
   };
   Report report() const;
 
@@ -74,6 +84,8 @@ class ClusterTime {
     bool sure = false;
     Instant taken{};
     bool alone = false;  // the cluster has no other node
+    bool majority = false;
+    TimeRange shown{};  // as TimeBounds::observe() takes it, whatever was agreed earlier
 
     WallTime nearest(WallTime to) const { return std::clamp(to, earliest, latest); }
   };
@@ -83,6 +95,7 @@ class ClusterTime {
   WallTime at_zero(WallTime now) const;
   void judge(NodeId node, Duration ahead, Duration error);
   void judge(const Median& now);
+  void observe(TimeRange shown, bool majority);
 
   Runtime& runtime_;
   observe::Observer observer_;
@@ -93,6 +106,9 @@ class ClusterTime {
   std::optional<WallTime> agreed_;         // the last median that was sure
   std::set<NodeId> wrong_;                 // nodes whose clocks were logged as wrong
   bool undecided_ = false;                 // a contradiction of the clocks was logged
+  Guarded<TimeBounds> bounds_;
+  std::optional<Instant> first_look_;
+  bool has_jumped_ = false;  // a step was logged
   observe::Gauge& own_gauge_;
   observe::Gauge& peer_gauge_;
 };

@@ -130,7 +130,7 @@ Result<std::string> Group::propose_once(Buffer command, Instant deadline, Blob& 
     services_.runtime.probe("replica.uncommitted_full");
     return Status(Code::kExhausted, "too many uncommitted bytes on this node");
   }
-  shard::stamp(command.bytes(), log_time(services_, loop_, id_));
+  DRUMLIN_TRY(shard::stamp(command, entry_clock_.now()));
   services_.proposed.add(command.size());
   sent = std::move(command).into_blob();
   DRUMLIN_ASSIGN(const raft::Proposed at, core_->propose(sent));
@@ -158,7 +158,9 @@ Result<raft::Proposed> Group::propose_own(shard::Payload command) {
     return Status(Code::kExhausted, "the log's queue is full");
   }
   shard::Command stamped;
-  stamped.log_time = log_time(services_, loop_, id_);
+  const shard::EntryTime time = entry_clock_.now();
+  stamped.log_time = time.stamp;
+  stamped.doubt = time.doubt;
   stamped.payload = std::move(command);
   DRUMLIN_ASSIGN(const raft::Proposed at, core_->propose(Blob(shard::encode(stamped))));
   loop_.wake(id_);
@@ -273,8 +275,8 @@ void Group::tick() {
 
 void Group::run_duties() {
   if (!stopped_) date_corrector_.watch();
-  for (LeaderDuty* const duty :
-       std::array<LeaderDuty*, 4>{&level_raiser_, &mover_, &date_corrector_, &expirer_}) {
+  for (LeaderDuty* const duty : std::array<LeaderDuty*, 5>{
+           &level_raiser_, &mover_, &date_corrector_, &entry_clock_, &expirer_}) {
     if (!stopped_ && core_->role() == raft::Role::kLeader) duty->tick();
   }
 }

@@ -83,6 +83,8 @@ class Group {
   void tick();
   // Called with each tick: runs those of leader_duties.h.
   void run_duties();
+  // The earliest that the time can be: see time/time_bounds.h.
+  WallTime earliest_time() const { return entry_clock_.earliest(); }
   // As raft::Raft's.
   void set_disk_stalled(bool stalled);
   void set_willing_to_lead(bool willing) { core_->set_willing_to_lead(willing); }
@@ -162,7 +164,8 @@ class Group {
   LevelRaiser level_raiser_{led_shard()};
   Mover mover_{led_shard(), level_raiser_};
   DateCorrector date_corrector_{led_shard()};
-  Expirer expirer_{led_shard()};
+  EntryClock entry_clock_{led_shard()};
+  Expirer expirer_{led_shard(), entry_clock_};
   size_t counted_uncommitted_ = 0;  // this group's part of Services::uncommitted_bytes
   bool applying_slowly_ = false;    // in a job, or in a run
   std::set<NodeId> to_tell_;        // of the next event of a feed: see shard::ReadFeed::tell

@@ -1,8 +1,8 @@
 #include "replica/leader_duties.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "replica/cluster_time.h"
 #include "replica/members/member_change.h"
 
 namespace drumlin::replica {
@@ -11,16 +11,17 @@ namespace {
 // A clock that jumps back may itself be wrong for a moment, as on a machine that starts before it
 // has synchronised its time. Until then the shard's date does not change.
 constexpr Duration kCorrectionDelay = 20s;
+// Leaders' clocks differ by up to this much. An instant that is no further ahead waits for the
+// date.
+constexpr Duration kUsualSkew = 2 * ClusterTime::kBound;
+// The measured instant loses this share, which is more than the error of a quartz clock. Otherwise
+// the fastest monotonic clock would push it ever further ahead of the date.
+constexpr int kLossDivisor = 1024;
+constexpr Duration kMeasureInterval = 1s;
+// A new leader measures on from the log, so it does not count the time since the last entry.
+constexpr Duration kMaxUnloggedTime = 10min;
 
 }  // namespace
-
-WallTime log_time(const Services& services, const Loop& loop, GroupId id) {
-  const ClusterTime* const clocks = loop.clocks();
-  if (clocks == nullptr) return services.runtime.clock().wall();
-  const ClusterTime::Now now = clocks->now();
-  if (services.watch != nullptr) services.watch->stamped(id, now.time, now.clocks);
-  return now.time;
-}
 
 uint32_t level_allowed_by(std::optional<uint32_t> served, bool leaves) {
   // Members change only from that level on, so a dead node could otherwise never be drained.
@@ -87,17 +88,76 @@ void Mover::tick() {
   shard_.loop.wake(shard_.id);
 }
 
+ClusterTime::Now EntryClock::cluster_time() const {
+  const ClusterTime* const clocks = shard_.loop.clocks();
+  return clocks != nullptr ? clocks->now()
+                           : ClusterTime::Now{shard_.services.runtime.clock().wall()};
+}
+
+TimeRange EntryClock::range(WallTime time) const {
+  const ClusterTime* const clocks = shard_.loop.clocks();
+  if (clocks == nullptr) return {time, time};
+  if (shard_.services.watch != nullptr && !clocks->record())
+    shard_.services.watch->believes_clocks();
+  return clocks->range(shard_.services.runtime.clock(), time);
+}
+
+WallTime EntryClock::measure(WallTime reached) {
+  // An entry of a former leader that is not applied yet may have begun a span at a lower instant
+  // than this node has measured.
+  if (shard_.applier.applied_term() != shard_.core.term()) return reached;
+  const Instant now = shard_.services.runtime.clock().now();
+  const Duration passed = now - std::exchange(measured_, now);
+  const bool goes_on = std::exchange(term_, shard_.core.term()) == shard_.core.term();
+  instant_ = goes_on ? instant_ + passed - passed / kLossDivisor : WallTime();
+  instant_ = std::max({instant_, reached, shard_.applier.time().instant});
+  return instant_;
+}
+
+void EntryClock::tick() {
+  if (shard_.services.runtime.clock().now() - measured_ >= kMeasureInterval) (void)now();
+}
+
+shard::EntryTime EntryClock::now() {
+  const ClusterTime::Now time = cluster_time();
+  shard::EntryTime out{time.time};
+  std::optional<shard::LogTime> applied;
+  if (shard_.applier.level() >= shard::kTimeBounds) {
+    applied = shard_.applier.time();
+    const auto [earliest, latest] = range(time.time);
+    // After a step back, `latest` is the counted time. Without it, an idle shard would begin new
+    // lives at the time of its last entry.
+    const WallTime instant = measure(latest > time.time ? latest : earliest);
+    if (earliest != out.stamp || instant - out.stamp > kUsualSkew) out.doubt = {earliest, instant};
+  }
+  if (shard_.services.watch != nullptr && shard_.loop.clocks() != nullptr)
+    shard_.services.watch->stamped(shard_.id, out, time.clocks, applied);
+  return out;
+}
+
+WallTime EntryClock::instant() {
+  const WallTime next = shard_.applier.level() >= shard::kTimeBounds ? now().instant() : earliest();
+  return std::max(next, shard_.applier.time().instant);
+}
+
 bool Expirer::is_due(Duration late_by) const {
   const WallTime due = shard_.applier.next_expiry();
   return due != WallTime::max() && shard::takes_writes(shard_.applier.site().role) &&
-         due <= std::max(log_time(shard_.services, shard_.loop, shard_.id),
-                         shard_.applier.time().instant) -
-                    late_by;
+         due <= clock_.instant() - late_by;
+}
+
+// Only an instant that is ahead of the date depends on this leader's measurement.
+bool Expirer::has_unlogged_time() const {
+  const shard::LogTime applied = shard_.applier.time();
+  return applied.ahead() > kUsualSkew && shard_.applier.next_expiry() != WallTime::max() &&
+         shard_.applier.level() >= shard::kTimeBounds &&
+         shard::takes_writes(shard_.applier.site().role) &&
+         clock_.instant() - applied.instant > kMaxUnloggedTime;
 }
 
 void Expirer::tick() {
   if (proposed_ > shard_.applier.applied()) return;
-  if (shard_.pause.active() || !is_due()) return;
+  if (shard_.pause.active() || (!is_due() && !has_unlogged_time())) return;
   const auto proposed = shard_.propose(shard::ExpireObjects());
   if (proposed.ok()) proposed_ = proposed->index;
 }

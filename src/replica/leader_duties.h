@@ -5,13 +5,11 @@
 #include <functional>
 
 #include "replica/applier.h"
+#include "replica/cluster_time.h"
 #include "replica/services.h"
 #include "replica/write_pause.h"
 
 namespace drumlin::replica {
-
-// The time that a leader puts into an entry.
-WallTime log_time(const Services& services, const Loop& loop, GroupId id);
 
 // The parts of a group that duties use.
 struct LedShard {
@@ -75,15 +73,39 @@ class DateCorrector final : public LeaderDuty {
   Instant ahead_since_ = kNever;
 };
 
+// Gives the times that the leader puts into entries. It measures the shard's instant
+// (shard/time/log_time.h) by the monotonic clock, for when the wall clocks have gone back.
+class EntryClock final : public LeaderDuty {
+ public:
+  using LeaderDuty::LeaderDuty;
+  void tick() override;
+  shard::EntryTime now();
+  // What the instant of an entry would be now, or less at a level whose entries cannot say so.
+  WallTime instant();
+  WallTime earliest() const { return range(cluster_time().time).earliest; }
+
+ private:
+  ClusterTime::Now cluster_time() const;
+  TimeRange range(WallTime time) const;
+  WallTime measure(WallTime reached);
+
+  Term term_;  // in which `instant_` is measured
+  WallTime instant_{};
+  Instant measured_{};
+};
+
 // Has objects deleted whose time to live is over.
 class Expirer final : public LeaderDuty {
  public:
-  using LeaderDuty::LeaderDuty;
+  Expirer(LedShard shard, EntryClock& clock) : LeaderDuty(std::move(shard)), clock_(clock) {}
   void tick() override;
   bool is_due(Duration late_by = {}) const;
   void became_leader() { proposed_ = LogIndex(); }
 
  private:
+  bool has_unlogged_time() const;
+
+  EntryClock& clock_;
   LogIndex proposed_;  // the last command in this term
 };
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "replica/lock_wait_queue.h"
+#include "replica/time/time_bounds.h"
 #include "replica/transport/wire.h"
 #include "runtime/runtime.h"
 #include "shard/large/types.h"
@@ -48,6 +49,11 @@ class LocalReplicas {
   virtual std::optional<uint32_t> level_of(NodeId node) const = 0;
   // As ClusterTime::now(). Any reactor may call it, with its own clock.
   virtual WallTime cluster_time(const Clock& clock) const = 0;
+  // As ClusterTime::range(). Any reactor may call it too.
+  virtual TimeRange time_range(const Clock& clock) const {
+    const WallTime now = cluster_time(clock);
+    return {now, now};
+  }
 
   // As Requests' (transport/requests.h). They yield.
   virtual Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) = 0;

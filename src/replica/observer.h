@@ -12,6 +12,7 @@
 #include "kv/api/kv.h"
 #include "raft/log.h"
 #include "raft/types.h"
+#include "shard/time/log_time.h"
 
 namespace drumlin::replica {
 
@@ -33,7 +34,11 @@ class ReplicaObserver {
   virtual void became_leader(GroupId group, Term term, LogIndex last) = 0;
   // The node, which leads the group, gives an entry this timestamp. `clocks`: how many clocks have
   // answered, its own included.
-  virtual void stamped(GroupId group, WallTime time, size_t clocks) = 0;
+  // `shard`: the time that the group has applied, if its level has bounds of time.
+  virtual void stamped(GroupId group, const shard::EntryTime& time, size_t clocks,
+                       std::optional<shard::LogTime> shard) = 0;
+  // The node has no record of an earlier time, so it takes whatever the clocks show.
+  virtual void believes_clocks() {}
   // Passed to the WAL: the log of the group now ends with these entries, which replace any at or
   // after the first.
   virtual void appended(GroupId group, std::span<const raft::Entry> entries) = 0;

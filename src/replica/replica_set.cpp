@@ -27,7 +27,8 @@ ClusterTime::Peers clocks_of(const Outbox::Peers& peers) {
 ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
     : services_(services),
       voters_(std::move(voters)),
-      clocks_(services.runtime, services.observer, services.options.self, clocks_of(peers)),
+      clocks_(services.runtime, services.observer, services.options.self, clocks_of(peers),
+              services.options.clock_steps),
       outbox_(services, std::move(peers)),
       driver_(services, outbox_),
       space_(services),
@@ -68,6 +69,7 @@ ReplicaSet::~ReplicaSet() = default;
 
 Status ReplicaSet::open(RecoveredLogs& logs) {
   services_.wal.allow_growth(false);  // until the free space is known
+  if (services_.files != nullptr) time_recorder_.load();
   DRUMLIN_ASSIGN(groups_, open_groups(services_, static_cast<Loop&>(*this), voters_, logs));
   services_.wal.set_on_durable([this](Lsn lsn) { wal_durable(lsn); });
   services_.hard_states.set_on_durable([this](GroupId group, wal::HardStateStore::Slot slot) {
@@ -121,6 +123,7 @@ void ReplicaSet::start_files() {
   upkeep_.set_fragment_checks({std::bind_front(&Coder::ask_holders, coder_.get()),
                                std::bind_front(&Coder::fragments_suffice, coder_.get())});
   coder_->start();
+  services_.runtime.spawn("record the time", [this] { time_recorder_.run(stopping_); });
   verifier_.use_coder(*coder_);
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
@@ -186,6 +189,7 @@ void ReplicaSet::tick() {
     if (stopping_.cancelled()) return;
     const NoYield no_yield;
     health_.tick();
+    if (services_.watch != nullptr && !clocks_.record()) services_.watch->believes_clocks();
     clocks_.look();
     compaction_.look();
     repair_.missing().end_arrivals(services_.runtime.clock().now() - kArrivalTime);

@@ -58,6 +58,7 @@
 #include "replica/repair/scrub.h"
 #include "replica/repair/verifier.h"
 #include "replica/services.h"
+#include "replica/time/time_recorder.h"
 #include "replica/transport/inbox.h"
 #include "replica/transport/outbox.h"
 #include "replica/transport/requests.h"
@@ -130,6 +131,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
     return services_.cluster.level_of(node);
   }
   WallTime cluster_time(const Clock& clock) const override { return clocks_.now(clock).time; }
+  TimeRange time_range(const Clock& clock) const override {
+    return clocks_.range(clock, cluster_time(clock));
+  }
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) override {
     return requests_.propose(shard, std::move(command), deadline);
   }
@@ -215,6 +219,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Groups groups_;
   Cancellation stopping_;
   ClusterTime clocks_;
+  TimeRecorder time_recorder_{services_, clocks_};
   Outbox outbox_;
   Driver driver_;
   Space space_;

@@ -13,6 +13,7 @@
 #include "raft/raft.h"
 #include "replica/cluster_view.h"
 #include "replica/observer.h"
+#include "replica/time/time_bounds.h"
 #include "replica/transport/rate_limiter.h"
 #include "rpc/nodes.h"
 #include "runtime/runtime.h"
@@ -76,6 +77,7 @@ struct Options {
   Duration fragment_check = 1min;  // between comparisons of files and rows: see check_interval.h
   // For coding, and for rebuilding and moving fragments and files; 0: no limit.
   uint64_t coding_bytes_per_s = 256u << 20;
+  TimeBounds::Options clock_steps = {};
   uint32_t known_level = shard::kNewestLevel;  // the highest feature level that this node supports
 };
 

@@ -40,8 +40,9 @@ Result<store::Done> FrontendRequests::on(store::TakeMemory& request, const store
   return store::Done{};
 }
 
-Result<WallTime> FrontendRequests::on(store::GetTime& /*request*/, const store::Call& /*call*/) {
-  return local_.cluster_time(runtime_.clock());
+Result<WallTime> FrontendRequests::on(store::GetTime& request, const store::Call& /*call*/) {
+  return request.latest ? local_.time_range(runtime_.clock()).latest
+                        : local_.cluster_time(runtime_.clock());
 }
 
 Result<store::BucketItem> FrontendRequests::on(store::GetBucketItem& request,

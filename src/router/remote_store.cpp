@@ -48,8 +48,9 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
                    parts_.local.read_cached(runtime_, read->body, read->first, read->count));
     return store::Answer(std::move(bytes));
   }
-  if (holds_alternative<store::GetTime>(request)) {
-    return store::Answer(parts_.local.cluster_time(runtime_.clock()));
+  if (const auto* time = get_if<store::GetTime>(&request)) {
+    return store::Answer(time->latest ? parts_.local.time_range(runtime_.clock()).latest
+                                      : parts_.local.cluster_time(runtime_.clock()));
   }
   if (const auto* users = get_if<store::GetUsers>(&request);
       users != nullptr && !users->now && !parts_.site.follows()) {

@@ -177,17 +177,20 @@ void fields(A& a, Reply& v) {
 
 namespace {
 
-// The payload, and behind it who has sent it.
+// The payload, and behind it who has sent it and what the leader has added.
 template <typename T>
 struct Authored {
   T& payload;
   Author& author;
+  TimeDoubt& doubt;
 };
 template <typename A, typename T>
 void fields(A& a, Authored<T>& v) {
   constexpr uint8_t kAuthor = 100;  // beyond the added fields of payloads
+  constexpr uint8_t kDoubt = 101;
   fields(a, v.payload);
   a.added(kAuthor, v.author, kChangeFeeds);
+  a.added(kDoubt, v.doubt, kTimeBounds);
 }
 
 constexpr uint8_t kHasLevel = 0x80;
@@ -212,7 +215,7 @@ Status decode_payload(uint8_t kind, Decoder& decoder, Command& out) {
     if constexpr (kIsRetired<T>) {
       return unknown();
     } else {
-      Authored<T> authored{payload, out.author};
+      Authored<T> authored{payload, out.author, out.doubt};
       fields(decoder, authored);
       return decoder.finish(authored, "command");
     }
@@ -339,12 +342,13 @@ std::optional<size_t> encode_without(std::string_view left_out, const Command& c
   encoder.leave_out(left_out);
   WallTime log_time = command.log_time;
   Session session = command.session;
+  TimeDoubt doubt = command.doubt;
   encoder(log_time);
   fields(encoder, session);
   DRUMLIN_CHECK_EQ(out.size(), kFixedBytes);  // stamp() and chunks_in() use fixed offsets
   command.payload.visit([&](const auto& payload) {
     using T = std::decay_t<decltype(payload)>;
-    Authored<T> authored{const_cast<T&>(payload), const_cast<Author&>(command.author)};
+    Authored<T> authored{const_cast<T&>(payload), const_cast<Author&>(command.author), doubt};
     fields(encoder, authored);
   });
   encoder.finish();
@@ -482,6 +486,16 @@ std::vector<LargeBody> chunks_in(std::string_view encoded) {
 void stamp(std::span<char> encoded, WallTime log_time) {
   DRUMLIN_CHECK_GE(encoded.size(), kFixedBytes);
   store_le(encoded.data() + kLogTimeAt, unix_nanos(log_time));
+}
+
+Status stamp(Buffer& encoded, const EntryTime& time) {
+  stamp(encoded.bytes(), time.stamp);
+  // A command that is proposed again may have the doubt of its first attempt.
+  if (!time.has_doubt() && level_of_fields(encoded.view()) < kTimeBounds) return {};
+  DRUMLIN_ASSIGN(Command command, decode_command(encoded.view()));
+  command.doubt = time.doubt;
+  encoded = encode(command);
+  return {};
 }
 
 Result<Command> decode_command(std::string_view bytes) {

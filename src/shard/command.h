@@ -30,6 +30,7 @@
 #include "shard/replication/types.h"
 #include "shard/site/types.h"
 #include "shard/tiers/types.h"
+#include "shard/time/log_time.h"
 #include "shard/txn/types.h"
 #include "shard/types.h"
 #include "shard/users/types.h"
@@ -358,6 +359,7 @@ struct Command {
   Author author = {};  // only if the bucket is followed (shard/feed/types.h)
   // Not encoded. For encode_around_body(): a body in the payload is a view of exactly these bytes.
   Blob body = {};
+  TimeDoubt doubt = {};  // of the leader, about `log_time`
 };
 Command command_of(Payload payload, Session session = Session(), WallTime log_time = WallTime());
 
@@ -423,6 +425,9 @@ bool needs_sync(std::string_view encoded);
 std::vector<LargeBody> chunks_in(std::string_view encoded);
 // Puts the leader's time into an encoded command. REQUIRES: one made by encode().
 void stamp(std::span<char> encoded, WallTime log_time);
+// The same with the leader's doubt, for which the command is encoded anew. Errors as
+// decode_command().
+Status stamp(Buffer& encoded, const EntryTime& time);
 // Bounded; kCorrupt, kUnsupported. A Put's body is a view into `bytes`.
 Result<Command> decode_command(std::string_view bytes);
 

@@ -5,6 +5,7 @@
 // (new_inline_body()) and its own Change.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -67,6 +68,16 @@ class Context {
   // The time of the entry's changes, on both clocks of time/log_time.h.
   WallTime date() const { return state.time.date - late; }
   WallTime instant() const { return state.time.instant - late; }
+  // The date by which a retention has ended.
+  WallTime earliest() const {
+    return entry_time ? std::min(date(), entry_time->earliest()) : date();
+  }
+  // Where a span begins that must not end early, whether or not a jump of the clocks will count.
+  WallTime latest_instant() const {
+    return entry_time ? std::max(state.time.instant, entry_time->stamp) : state.time.instant;
+  }
+  // As LogTime::ahead(). Older levels take a date for an instant.
+  Duration ahead() const { return entry_time ? state.time.ahead() : Duration(0); }
 
   // `what`: for the message of kCorrupt and kUnsupported.
   template <typename T>
@@ -96,6 +107,7 @@ class Context {
   Locks& locks;
   Applied& applied;
   ProbeSink* const probes;
+  std::optional<EntryTime> entry_time;   // from the level kTimeBounds on
   Author author;                         // of the command, or of the transaction it ends
   std::string transaction;               // id of the transaction that the entry ends
   std::vector<PreparedAt> participants;  // of that transaction, if it commits

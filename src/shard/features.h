@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 28> kFeatures = {
+inline constexpr std::array<std::string_view, 29> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -49,6 +49,7 @@ inline constexpr std::array<std::string_view, 28> kFeatures = {
     "owners of remotes, and sites that remember their partners",
     "deleted objects that stay for their readers",
     "entries that do not wait for their bodies",
+    "ages that do not follow a clock that jumps",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
@@ -114,6 +115,7 @@ inline constexpr uint32_t kRenewedCreations = 26;    // of buckets, after a fail
 inline constexpr uint32_t kReceipts = 27;            // replica/chunks/receipts.h
 inline constexpr uint32_t kOutcomesOnDisk = 27;      // deduplication/outcomes.h
 inline constexpr uint32_t kUncountedInternals = 27;  // namespaces, in an owner's limit of buckets
+inline constexpr uint32_t kTimeBounds = 28;          // time/log_time.h
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -118,7 +118,9 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
       out.reply = std::move(*known);
     } else {
       const bool corrects = holds_alternative<CorrectTime>(command.payload);
-      corrects ? staged_.time.correct(command.log_time) : staged_.time.pass(command.log_time);
+      const EntryTime time{command.log_time, command.doubt};
+      state_.level >= kTimeBounds ? staged_.time.pass(time, corrects)
+                                  : staged_.time.pass_at_older_level(time.stamp, corrects);
       check_time(state_.time, staged_.time, corrects);
       uint64_t base = state_.era.base;
       if (has_eras && term != state_.dated) {
@@ -132,6 +134,7 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
       Overlay rows(view);
       Context context(keys_, staged_, rows, buckets_, locks_, out, probes_);
       context.author = command.author;
+      if (state_.level >= kTimeBounds) context.entry_time = time;
       if (staged_.level < kEventDetails) context.author.address.clear();
       DRUMLIN_ASSIGN(out.reply, perform(context, batch, command));
       // The leader proposes it again, under the same number.
@@ -194,7 +197,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   if (on_disk) DRUMLIN_TRY(purge_outcomes(c.rows, keys_, index, state.time.instant));
   const bool is_kept = request && is_outcome(command.payload, reply);
   if (is_kept && on_disk)
-    DRUMLIN_TRY(record_outcome(c.rows, keys_, request, index, state.time.instant, encoded));
+    DRUMLIN_TRY(record_outcome(c.rows, keys_, request, index, c.latest_instant(), encoded));
   DRUMLIN_ASSIGN(const uint64_t added, c.rows.flush(batch));
   state.rows += added;
   if (is_kept && !on_disk)

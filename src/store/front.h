@@ -44,6 +44,7 @@ struct GetBucketItem {
 // The time that the clocks of the cluster agree on. Does not yield.
 struct GetTime {
   using Answer = WallTime;
+  bool latest = false;  // instead the latest that it can be, after the clocks have gone back
 };
 
 }  // namespace drumlin::store

@@ -41,6 +41,16 @@ struct ClusterTimeTest : ::testing::Test {
   std::unique_ptr<ClusterTime> time;
 };
 
+TEST_F(ClusterTimeTest, TwoClocksOfFiveMakeNoStep) {
+  begin(5);
+  after_a_while({{2, 0s}, {3, 0s}});
+  after_a_while({{2, 2h}, {3, 2h}});
+  EXPECT_FALSE(time->report().step);
+  EXPECT_EQ(time->range(world.clock(), time->now().time).earliest, truth());
+  after_a_while({{2, 2h}, {3, 2h}, {4, 2h}});
+  EXPECT_TRUE(time->report().step);
+}
+
 TEST_F(ClusterTimeTest, ASingleNodeUsesItsOwnClock) {
   begin(1);
   after_a_while({}, 2h);

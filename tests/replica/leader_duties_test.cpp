@@ -1,4 +1,5 @@
-// When a leader takes the date of its shard back, and when it adds a node of an older release.
+// Which times a leader gives its entries, when it takes the date of its shard back, and when it
+// adds a node of an older release.
 #include "replica/leader_duties.h"
 
 #include <gtest/gtest.h>
@@ -69,17 +70,71 @@ struct DutyTest : ::testing::Test, Loop {
   int proposals = 0;
 };
 
-// Node 1 leads, and has applied the level that node 2 serves.
-struct MoverTest : DutyTest {
-  MoverTest() {
+struct LeaderTest : DutyTest {
+  LeaderTest() {
     services.options.self = NodeId(1);
     while (core.role() != raft::Role::kCandidate)
       core.tick();
     core.hard_state_persisted(core.take_output().hard_state.value());
     const raft::Output output = core.take_output();
     core.log_persisted(output.appends.at(0).id);
-    apply_level(shard::kMembership, world.clock().wall());
   }
+};
+
+// The cluster is a single node, whose clock has been right so far.
+struct EntryClockTest : LeaderTest {
+  EntryClockTest() {
+    apply_level(shard::kTimeBounds, world.clock().wall());
+    time.look();
+    (void)clock.now();
+  }
+  // The time of an entry, when the clock has had this error for that long.
+  shard::EntryTime after(Duration passed, Duration error) {
+    world.clock().wall_ahead = error;
+    world.run([&] { world.sleep_for(passed).ignore(); });
+    time.look();
+    return clock.now();
+  }
+  const ClusterTime* clocks() const override { return &time; }
+
+  const WallTime begin = world.clock().wall();
+  ClusterTime time{world, world.observer(), NodeId(1), {}};
+  EntryClock clock{led_shard()};
+};
+
+TEST_F(EntryClockTest, AddsNothingWhileTheClockIsRight) {
+  EXPECT_FALSE(after(1h, 0s).has_doubt());
+}
+
+TEST_F(EntryClockTest, AgesGoOnWhenTheClockHasGoneBack) {
+  const shard::EntryTime entry = after(1024ms, -10min);
+  EXPECT_EQ(entry.earliest(), begin + 1024ms - 10min);
+  EXPECT_EQ(entry.instant(), begin + 1024ms);
+  EXPECT_FALSE(after(1s, 0s).has_doubt());
+}
+
+TEST_F(EntryClockTest, AgesGoOnAfterThatStepHasCounted) {
+  (void)after(1s, -10min);
+  const WallTime counted = after(1h, -10min).instant();
+  EXPECT_EQ(after(1024s, -10min).instant(), counted + 1023s);
+}
+
+TEST_F(EntryClockTest, ANewLeaderOfAnIdleShardDoesNotBeginAtItsLastEntry) {
+  (void)after(720h, 0s);
+  world.clock().wall_ahead = -9000h;
+  EXPECT_EQ(EntryClock(led_shard()).now().instant(), begin + 720h);
+}
+
+TEST_F(EntryClockTest, AgesIgnoreAJumpForward) {
+  const shard::EntryTime entry = after(4s, 24h);
+  EXPECT_EQ(entry.stamp, begin + 4s + 24h);
+  EXPECT_EQ(entry.earliest(), begin + 4s);
+  EXPECT_EQ(entry.instant(), begin + 4s);
+}
+
+// Node 1 leads, and has applied the level that node 2 serves.
+struct MoverTest : LeaderTest {
+  MoverTest() { apply_level(shard::kMembership, world.clock().wall()); }
   LevelRaiser raiser{led_shard()};
   Mover mover{led_shard(), raiser};
 };

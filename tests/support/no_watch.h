@@ -11,7 +11,7 @@ class NoWatch : public replica::ReplicaObserver {
   void healed(GroupId) override {}
   void sending(GroupId, const raft::Message&) override {}
   void became_leader(GroupId, Term, LogIndex) override {}
-  void stamped(GroupId, WallTime, size_t) override {}
+  void stamped(GroupId, const shard::EntryTime&, size_t, std::optional<shard::LogTime>) override {}
   void appended(GroupId, std::span<const raft::Entry>) override {}
   void durable(GroupId, LogIndex, Term) override {}
   void voted(GroupId, Term, NodeId) override {}

@@ -65,7 +65,7 @@ Result<KeyChange> read_key_change(const AdminCall& request, const json::object& 
   if (!out.given_policy.empty() && out.policy.value_or("").empty())
     return Status(Code::kInvalidArgument, "given_policy needs its translation, in policy");
   if (const auto expires = text("expires")) {
-    DRUMLIN_ASSIGN(out.expires, read_expiry(*expires, request.services.authenticator.now()));
+    DRUMLIN_ASSIGN(out.expires, read_expiry(*expires, request.services.authenticator.latest()));
   }
   return out;
 }

@@ -63,13 +63,14 @@ Result<Response> create_link(const AdminCall& call) {
 
   identity::Authenticator& authenticator = call.services.authenticator;
   const WallTime now = authenticator.now();
+  const WallTime latest = authenticator.latest();
   const auth::Credential& credential = *call.caller.who.credential;
   auth::Session session = credential.derive();
-  Duration lifetime = credential.lifetime(std::chrono::seconds(seconds), now);
+  Duration lifetime = credential.lifetime(std::chrono::seconds(seconds), latest);
   // Only a caller who has shown a lasting secret may make a link that outlives its session.
   if (credential.session && !(call.caller.by_cookie && session.user == 0))
-    lifetime = std::clamp<Duration>(std::chrono::floor<std::chrono::seconds>(session.expires - now),
-                                    1s, lifetime);
+    lifetime = std::clamp<Duration>(
+        std::chrono::floor<std::chrono::seconds>(session.expires - latest), 1s, lifetime);
   const std::string token =
       authenticator.issue(session, lifetime, auth::SessionTokens::Use::kToken);
   const std::string base = s3_url_for(call);

@@ -183,7 +183,7 @@ Result<Response> create_session(const AdminCall& call) {
   auth::Credential credential = *key->who.credential;
   auth::Session session = credential.derive();
   start_session(call, session,
-                credential.lifetime(auth::kMaxSessionDuration, services.authenticator.now()));
+                credential.lifetime(auth::kMaxSessionDuration, services.authenticator.latest()));
   Caller caller{key->who, /*by_cookie=*/true};
   caller.who.token_issued = session.issued;
   credential.session = std::move(session);

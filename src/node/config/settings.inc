@@ -421,6 +421,12 @@ TIMER("timers.draft_patience_ms", Duration, draft_patience, replica::Options().d
     "or if a restore sends nothing. They go at once if that node has restarted.")
 TIMER("timers.leftovers_ms", Duration, leftovers, replica::Options().leftovers,
     "Time between searches for such uploads and chunks.")
+TIMER("timers.clock_step_ms", Duration, clock_step, replica::Options().clock_steps.step_wait,
+    "How long a [jump of the time](OPERATING.md#when-the-time-jumps) must last before anything ends because "
+    "of it.")
+TIMER("timers.ordinary_stop_ms", Duration, ordinary_stop,
+    replica::Options().clock_steps.ordinary_stop,
+    "A node that seems to have been stopped for longer takes that for such a jump.")
 TIMER("timers.coding_age_ms", Duration, coding_age, replica::Options().coding_age,
     "Age at which a large body is [coded](CAPACITY.md#erasure-coding), unless space is short.")
 TIMER("timers.fragment_check_ms", Duration, fragment_check, replica::Options().fragment_check,

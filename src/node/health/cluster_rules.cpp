@@ -7,6 +7,7 @@
 #include "node/health/rules.h"
 #include "placement/disks.h"
 #include "placement/slots.h"
+#include "placement/survival.h"
 #include "replica/cluster_time.h"
 
 namespace drumlin::node::health {
@@ -122,6 +123,13 @@ void node_unreachable(const Facts& facts, Findings& out) {
     }
     if (placement::awaits_disk(*facts.registry, node)) {
       out.push_back(awaited_disk(facts, node));
+      continue;
+    }
+    if (facts.small_packets_only.contains(node)) {
+      out.push_back({fmt::format("{}: small packets from node {} reach it, but large ones do not",
+                                 unreachable_text(node), facts.self.value()),
+                     "none while its shards have a majority, but its copies do not count",
+                     "check the MTU of the link between these two nodes, above all in a tunnel"});
       continue;
     }
     const bool dead = facts.registry->nodes.at(node).state == NodeState::kDead;
@@ -247,6 +255,27 @@ void clock_wrong(const Facts& facts, Findings& out) {
   }
 }
 
+std::string span_text(Duration span) {
+  if (span >= 48h) return fmt::format("{} days", span / 24h);
+  if (span >= 2h) return fmt::format("{} hours", span / 1h);
+  return span >= 2min ? fmt::format("{} minutes", span / 1min) : fmt::format("{} s", span / 1s);
+}
+
+void clock_jumped(const Facts& facts, Findings& out) {
+  if (!facts.clock_step) return;
+  const auto& [size, left] = *facts.clock_step;
+  const bool forward = size > Duration(0);
+  const std::string until = left ? "for another " + span_text(*left)
+                                 : "until a majority of the nodes has shown that time for a while";
+  out.push_back({fmt::format("the time has jumped {} by {}{}", forward ? "forward" : "back",
+                             span_text(std::chrono::abs(size)),
+                             forward ? ", or the node was stopped for that long" : ""),
+                 (forward ? "that span ends no time to live, lifecycle rule or retention "
+                          : "access keys end by the former time ") +
+                     until,
+                 "check NTP on all nodes; if the date is right, wait"});
+}
+
 void host_shared(const Facts& facts, Findings& out) {
   const placement::Registry& registry = *facts.registry;
   const auto own = registry.nodes.find(facts.self);
@@ -300,6 +329,21 @@ void two_zones(const Facts& facts, Findings& out) {
   if (zones.size() != 2) return;
   out.push_back({"with two zones, the loss of one stops shards", kClientsNoticeNothing,
                  "add a node in a third zone"});
+}
+
+void zone_vital(const Facts& facts, Findings& out) {
+  const std::optional<placement::VitalZone> zone = placement::vital_zone(*facts.registry);
+  if (!zone) return;
+  const std::string loss = fmt::format("the loss of zone \"{}\" would stop ", zone->name);
+  if (zone->is_unavoidable) {
+    out.push_back({fmt::format("{}the cluster: the other zones have too few {} for {} copies", loss,
+                               facts.registry->hosts_word(), facts.registry->copies()),
+                   kClientsNoticeNothing, "add a node in another zone, or keep three copies"});
+    return;
+  }
+  out.push_back({loss + counted(zone->shards, "shard", "shards"), kClientsNoticeNothing,
+                 "wait for the moves that `drumlin admin cluster` shows; if there are none, run "
+                 "`drumlin admin balance`"});
 }
 
 void bucket_narrow(const Facts& facts, Findings& out) {
@@ -367,12 +411,14 @@ constexpr Rule kClusterRules[] = {
     {"copies_not_counted", Severity::kWarning, copies_not_counted},
     {"moves_stuck", Severity::kWarning, moves_stuck},
     {"clock_wrong", Severity::kWarning, clock_wrong},
+    {"clock_jumped", Severity::kWarning, clock_jumped},
     {"host_shared", Severity::kWarning, host_shared},
     {"moving", Severity::kNotice, moving},
     {"node_drained", Severity::kNotice, node_drained},
     {"upgrade_pending", Severity::kNotice, upgrade_pending},
     {"few_copies", Severity::kNotice, few_copies},
     {"two_zones", Severity::kNotice, two_zones},
+    {"zone_vital", Severity::kNotice, zone_vital},
     {"bucket_narrow", Severity::kNotice, bucket_narrow},
 };
 

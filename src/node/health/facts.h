@@ -17,6 +17,7 @@
 #include "replica/coding/report.h"
 #include "replica/disk/space.h"
 #include "replica/repair/faulty_files.h"
+#include "replica/time/time_bounds.h"
 #include "site/figures.h"
 #include "store/objects.h"
 #include "store/remotes.h"
@@ -64,8 +65,9 @@ struct Facts {
   std::optional<std::string> setup_pending;  // with the error of the last attempt, if any
 
   // The other nodes.
-  placement::Nodes away;       // this node has no connection to them,
-  placement::Nodes long_away;  // and to these for longer than an election takes
+  placement::Nodes away;                // this node has no connection to them,
+  placement::Nodes long_away;           // and to these for longer than an election takes
+  placement::Nodes small_packets_only;  // of `away`: their handshakes succeed
   // For a node without a replica of shard 0: whether a leader of it has answered lately.
   bool catalogue_answers = true;
   std::string catalogue_copy_problem;  // as CatalogueCopy::why_outdated()
@@ -73,7 +75,8 @@ struct Facts {
   std::set<NodeId> other_access;       // as Agreement::with_other_access_settings()
   std::set<NodeId> other_key_ring;     // as Agreement::with_other_key_ring()
   Duration clock_ahead{};              // of the median of all clocks
-  bool clocks_agree = true;            // false: the nodes that answer have no unambiguous median
+  std::optional<replica::TimeBounds::Step> clock_step;
+  bool clocks_agree = true;  // false: the nodes that answer have no unambiguous median
 
   // Changes of secrets.
   membership::SecretChange cluster_secret;

@@ -187,6 +187,7 @@ void Monitor::add_peers(Facts& out) const {
   for (const NodeId peer : parts_.nodes.peers()) {
     if (!is_away(peer)) continue;
     out.away.insert(peer);
+    if (parts_.nodes.loses_large_packets(peer)) out.small_packets_only.insert(peer);
     const auto seen = connected_at_.find(peer);
     if (seen == connected_at_.end() || now - seen->second > election_timeout(parts_.config))
       out.long_away.insert(peer);
@@ -202,6 +203,7 @@ void Monitor::add_peers(Facts& out) const {
   out.new_access_key_is_taken = parts_.rotation.new_access_key_is_taken();
   const replica::ClusterTime::Report clocks = parts_.replicas.clocks()->report();
   out.clock_ahead = clocks.own;
+  out.clock_step = clocks.step;
   // The median is also unsure while too few nodes answer, which other conditions report.
   out.clocks_agree =
       clocks.now.sure || std::ranges::all_of(clocks.peers, [&](const auto& peer) {

@@ -142,7 +142,9 @@ Status TierMover::work_on(const std::string& tier, uint32_t shard, Pass& pass) {
       c_.local.leader(shard) != c_.origin.node || c_.local.shard_level(shard) < shard::kRemotes) {
     return {};
   }
-  const shard::ReadTierWork query{tier, c_.now(), c_.settings.delete_delay, kMovesPerPass};
+  const WallTime now = c_.now();
+  const Duration in_doubt = now - c_.local.time_range(c_.runtime.clock()).earliest;
+  const shard::ReadTierWork query{tier, now, c_.settings.delete_delay + in_doubt, kMovesPerPass};
   DRUMLIN_ASSIGN(const auto work, c_.read<shard::TierWork>(shard, query));
   const size_t moves = work.due.size();
   shard::ForgetRetired deleted;

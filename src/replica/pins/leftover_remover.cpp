@@ -93,7 +93,7 @@ LeftoverRemover::Found LeftoverRemover::find(const std::set<uint32_t>& shards,
     shard::FeedLimits limits = services_.options.feeds;
     // Deletes must free a full disk, even if the next backup then has to copy everything again.
     if (lacks_space(shard)) limits.held_bytes = 0;
-    out.emplace(shard, group.applier().leftovers(limits));
+    out.emplace(shard, group.applier().leftovers(limits, group.earliest_time()));
   }
   return out;
 }

@@ -138,7 +138,7 @@ Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellat
             .shard = shard,
             .level = local_.shard_level(shard),
             .rules = rules,
-            .now = local_.cluster_time(runtime_.clock()),
+            .now = local_.time_range(runtime_.clock()).earliest,
             .modified = {},
             .old = 0,
             .attributes = {},

@@ -398,7 +398,8 @@ std::optional<Sts::Failure> Sts::issue_credentials(ParsedRequest& asked, const X
     asked.warnings = policy->warnings();
   }
   Duration lifetime = std::chrono::seconds(seconds);
-  if (asked.who.credential) lifetime = asked.who.credential->lifetime(lifetime, asked.origin.now);
+  if (asked.who.credential)
+    lifetime = asked.who.credential->lifetime(lifetime, authenticator_.latest());
   const std::string token =
       authenticator_.issue(session, lifetime, auth::SessionTokens::Use::kToken);
   if (asked.identity) {

@@ -73,7 +73,9 @@ Result<Reply> apply(Context& c, const ReopenRow& reopen) {
     if (reopen.feed_until != WallTime()) {
       // What has changed since the feed ended is not in it.
       if (!found->records(c.state.time.instant)) found->feed.since = c.index();
-      found->feed.until = reopen.feed_until;
+      // The sender's date, as an instant.
+      const Duration ahead = c.entry_time ? c.latest_instant() - c.entry_time->stamp : Duration(0);
+      found->feed.until = reopen.feed_until + ahead;
     }
     DRUMLIN_TRY(declare_consumers(c, *found, reopen.consumers));
     DRUMLIN_TRY(declare_indexes(c, *found, reopen.indexes));

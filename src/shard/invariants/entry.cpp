@@ -64,7 +64,6 @@ void check_counters(const State& before, const State& after) {
 
 void check_time(const LogTime& before, const LogTime& after, bool corrects) {
   DRUMLIN_CHECK(corrects || after.date >= before.date);
-  DRUMLIN_CHECK(after.instant >= after.date);
   if (is_in_safe_range(before) && is_in_safe_range(after)) {
     DRUMLIN_CHECK(after.instant >= before.instant);
   }

@@ -226,7 +226,8 @@ Result<Reply> judge_source(const Context& c, const ObjectName& name, const Sourc
     return taken ? impossible : done(0);
   }
   DRUMLIN_ASSIGN(const auto null, find_version(c.rows, c.keys, name.incarnation, name.key, 0));
-  if (!null || may_delete(null->version.object.attributes.lock, c.date(), false)) return done(0);
+  if (!null || may_delete(null->version.object.attributes.lock, c.earliest(), false))
+    return done(0);
   return reply_of(Code::kPermissionDenied, Detail::kRetained, null->version.object.version);
 }
 
@@ -247,7 +248,7 @@ Result<Reply> put_object(Context& c, const Put& put, const SourceVersion& source
   stored.modified = source.modified;
   // The sender's time to live counts from now, and the stored one from the object's date.
   if (source.modified && attributes.ttl_ms != 0) {
-    const int64_t age_ms = to_ms(c.state.time.instant - *source.modified);
+    const int64_t age_ms = to_ms(c.latest_instant() - c.ahead() - *source.modified);
     attributes.ttl_ms = static_cast<uint64_t>(
         std::max<int64_t>(1, static_cast<int64_t>(attributes.ttl_ms) + age_ms));
   }
@@ -311,7 +312,7 @@ Result<Reply> delete_version(Context& c, const DeleteIf& del) {
     DRUMLIN_ASSIGN(const bool hidden, has_rank(c, name, del.behind));
     if (!hidden) return unmet(Code::kFailedPrecondition, c.state.last_delete);
   }
-  if (found && !may_delete(found->version.object.attributes.lock, c.date(), del.bypasses)) {
+  if (found && !may_delete(found->version.object.attributes.lock, c.earliest(), del.bypasses)) {
     return reply_of(Code::kPermissionDenied, Detail::kRetained, found->version.object.version);
   }
   DRUMLIN_ASSIGN(const auto removed, remove_version(c, name, *del.id));
@@ -445,9 +446,9 @@ Result<Reply> apply(Context& c, const SetLock& set) {
       lock.hold_was_set = c.state.level >= kChangeFeeds;
       return Detail::kNone;
     }
-    if (!may_replace(lock, set.lock, c.date(), set.bypasses)) return Detail::kRetained;
+    if (!may_replace(lock, set.lock, c.earliest(), set.bypasses)) return Detail::kRetained;
     if (c.state.level >= kStrictObjectChecks &&
-        !may_change_mode(lock, set.lock, c.date(), set.bypasses)) {
+        !may_change_mode(lock, set.lock, c.earliest(), set.bypasses)) {
       return Detail::kRetained;
     }
     lock.mode = set.lock.mode;

@@ -15,13 +15,22 @@ WallTime expiry_time(const ObjectRecord* object) {
   return object == nullptr ? WallTime() : object->expires;
 }
 
+WallTime begin_of_life(const Context& c) {
+  if (!c.entry_time) return c.instant();
+  // A transaction's changes are dated by its commit. One that seems older than this has rather seen
+  // the date jump.
+  constexpr Duration kMaxLate = 1h;
+  return std::clamp(c.date() + c.ahead(), c.state.time.instant - kMaxLate, c.latest_instant());
+}
+
 }  // namespace
 
 // A renamed object keeps its expiry time.
 WallTime expiry_of(const Context& c, const ObjectAttributes& attributes,
                    std::optional<WallTime> written) {
   if (attributes.ttl_ms == 0) return {};
-  return written.value_or(c.instant()) + std::chrono::milliseconds(attributes.ttl_ms);
+  const WallTime begin = written ? *written + c.ahead() : begin_of_life(c);
+  return begin + std::chrono::milliseconds(attributes.ttl_ms);
 }
 
 void track_expiry(Context& c, const ObjectName& name, const ObjectRecord* before,

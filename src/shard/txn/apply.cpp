@@ -65,7 +65,7 @@ void keep_expiry(const Context& c, const Operation& op, const Evaluation& judged
   const auto left =
       std::max(milliseconds(1), std::chrono::ceil<milliseconds>(expires - c.state.time.instant));
   attributes.ttl_ms = static_cast<uint64_t>(left.count());
-  modified = expires - left;
+  modified = expires - left - c.ahead();
 }
 
 // Whether the fields of restores, counters and ranges are used as types.h says.

@@ -61,12 +61,33 @@ class DelayingProxy(RoundRobin):
         both.wait()
 
 
+class NarrowProxy(DelayingProxy):
+    """As a link with a wrong MTU: a connection of the process `sender`, or any if `all_senders` is set, stops for good
+    at its first large packet."""
+
+    all_senders = False
+
+    def pump(self, source: socket.socket, sink: socket.socket, both: threading.Barrier) -> None:
+        stopped = False
+        try:
+            port = source.getpeername()[1]
+            while data := source.recv(65536):
+                if len(data) > 1400 and not stopped:
+                    stopped = self.all_senders or (self.sender is not None and has_port(self.sender, port))
+                if not stopped:
+                    sink.sendall(data)
+            sink.shutdown(socket.SHUT_RDWR)
+        except OSError:
+            pass
+        both.wait()
+
+
 class DelayedWorld(World):
     """Three nodes, whose leaders stay where they are."""
 
-    def __init__(self) -> None:
-        super().__init__(3, {"cluster.shards": "8", "timers.leader_balance_ms": "0"})
-        self.proxies = [DelayingProxy(node.peer_port) for node in self.nodes]
+    def __init__(self, proxy: type[DelayingProxy] = DelayingProxy, tls: bool | None = None) -> None:
+        super().__init__(3, {"cluster.shards": "8", "timers.leader_balance_ms": "0"}, tls)
+        self.proxies = [proxy(node.peer_port) for node in self.nodes]
 
     def __enter__(self) -> typing.Self:
         try:

@@ -101,14 +101,29 @@ std::vector<RuleCase> cases_of_states() {
        }},
       {"node_drained", kHealthy,
        [](N n) { n.registry.nodes[NodeId(4)].state = NodeState::kDraining; }},
+      {"node_unreachable", kReady,
+       [](N n) { n.facts.away = n.facts.small_packets_only = ids({3}); }},
       {"clock_wrong", kReady, [](N n) { n.facts.clock_ahead = -600ms; }},
       {"", kHealthy, [](N n) { n.facts.clock_ahead = 400ms; }},
       {"clock_wrong", kReady, [](N n) { n.facts.clocks_agree = false; }},
+      {"clock_jumped", kReady,
+       [](N n) {
+         n.facts.clock_step = {{9000h, 59min}};
+       }},
+      {"clock_jumped", kReady,
+       [](N n) {
+         n.facts.clock_step = {{-10min, std::nullopt}};
+       }},
       {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
       {"upgrade_pending", kHealthy, [](N n) { n.facts.feature_limit = 23; }},
       {"backup_stale", kHealthy, [](N n) { n.facts.backup_lag = 100h; }},
       {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
       {"two_zones", kHealthy, [](N n) { n.registry.nodes[NodeId(1)].zone = "a"; }},
+      {"zone_vital", kHealthy,
+       [](N n) {
+         for (const uint64_t node : {4U, 5U})
+           n.registry.nodes[NodeId(node)].zone = std::to_string(node);
+       }},
       {"host_shared", kReady, [](N n) { n.facts.host = "unrecorded"; }},
       {"host_shared", kReady,
        [](N n) { n.registry.nodes[NodeId(2)].host = n.registry.nodes[NodeId(3)].host = "a"; }},

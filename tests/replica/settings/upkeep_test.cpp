@@ -16,7 +16,7 @@ TEST(UpkeepSettings, AbandonedUploadsAreSearchedForAtThatInterval) {
         leader.propose(
             shard::BeginBody{"b", 1, LeaderOfThree::kEpoch, 2, LeaderOfThree::kBoot - 1});
         return leader.seconds_until(
-            [&] { return leader.group().applier().leftovers({}).drafts.empty(); });
+            [&] { return leader.group().applier().leftovers({}, {}).drafts.empty(); });
       };
       EXPECT_LE(seconds_of_a_draft(), to_seconds(interval));
       EXPECT_NEAR(seconds_of_a_draft(), to_seconds(interval), 0.1);

@@ -1,0 +1,77 @@
+// TimeBounds: the earliest and the latest that the time can be, if clocks may jump. Whatever
+// deletes or unlocks uses the earliest, and whatever grants access the latest. Pure. See decision
+// 112.
+//
+// It keeps the counted time, which follows the monotonic clock and small steps of the wall clocks.
+// After a large step the true time may be the counted one or the one that the clocks show. The step
+// counts once a majority of the clocks has shown it without a break for `step_wait`. At a start the
+// counted time is the recorded one, and a step of up to `ordinary_stop` counts at once.
+#pragma once
+
+#include <optional>
+
+#include "base/time.h"
+
+namespace drumlin::replica {
+
+struct TimeRange {
+  WallTime earliest{};
+  WallTime latest{};
+  bool operator==(const TimeRange&) const = default;
+};
+
+class TimeBounds {
+ public:
+  // A step of up to this size is followed at once.
+  static constexpr Duration kSmallStep = 10s;
+
+  struct Options {
+    Duration step_wait = 1h;
+    Duration ordinary_stop = 24h;
+  };
+  explicit TimeBounds(Options options) : options_(options) {}
+
+  // What a node keeps for its next start.
+  struct Record {
+    WallTime counted{};
+    bool awaits_step = false;  // forward. The next start must not take that for a part of its stop
+  };
+  // Nothing while any time would be believed.
+  std::optional<Record> record(Instant now) const;
+  // Without it, the first majority of the clocks is believed. REQUIRES: nothing was observed yet.
+  void resume(Instant now, Record record);
+
+  enum class Witnesses : uint8_t {
+    kFew,         // others may answer soon
+    kAllThatRun,  // no majority, though the others have had time to answer
+    kMajority,
+  };
+  // A majority of all clocks has reached `shown.earliest`, and a majority has not passed
+  // `shown.latest`. Without a majority, the same holds for half of those that answer.
+  void observe(Instant now, TimeRange shown, Witnesses witnesses);
+
+  // `time`: the node's best guess, which is always within the range. Without a large step both ends
+  // are exactly that time.
+  TimeRange range(Instant now, WallTime time) const;
+
+  // A large step that does not count yet.
+  struct Step {
+    Duration size{};               // negative: backwards
+    std::optional<Duration> left;  // until it counts; nothing while no majority shows it
+  };
+  std::optional<Step> step(Instant now) const;
+
+ private:
+  Options options_;
+  // Both are wall times at which the monotonic clock was zero.
+  std::optional<WallTime> counted_;
+  std::optional<WallTime> shown_;
+  bool provisional_ = false;     // `shown_` stands in for `counted_`, until a majority agrees
+  bool was_awaiting_ = false;    // a step forward, when the node stopped or since
+  bool starting_ = true;         // the length of the stop is not known yet
+  bool has_witnesses_ = false;   // at the last observation
+  WallTime step_to_{};           // `shown_` when a majority last showed the step
+  Instant step_since_ = kNever;  // when a majority began to show it
+};
+
+}  // namespace drumlin::replica
