@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(drumlin VERSION 0.2.0 LANGUAGES C CXX)
 
 # Every room is one static library made by drumlin_room() (cmake/Rooms.cmake); its DEPS are the only

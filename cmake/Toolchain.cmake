@@ -1,13 +1,15 @@
 # Compiler, warnings, sanitizers, ccache and mold: everything that is the same for all targets.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan would preprocess every file once more
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # a static library does not wait for those that it uses
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
-   OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14))
-  message(FATAL_ERROR "Drumlin needs GCC 12 or clang 14, or a later one, but ${CMAKE_CXX_COMPILER} has version "
+if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+   OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "Drumlin needs GCC 16 or clang 22, or a later one, but ${CMAKE_CXX_COMPILER} has version "
     "${CMAKE_CXX_COMPILER_VERSION}. Name another compiler in the variable CXX, and remove ${CMAKE_BINARY_DIR}.")
 endif()
 
@@ -79,7 +81,7 @@ target_include_directories(drumlin_flags INTERFACE
 target_include_directories(drumlin_flags SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/generated)
 
 # Each new compiler has new warnings, which must not fail a user's build.
-if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12\\.2|Clang 14)\\."
+if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16\\.2|Clang 22)\\."
    OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set(CMAKE_COMPILE_WARNING_AS_ERROR OFF)
 endif()
@@ -87,8 +89,8 @@ endif()
 # The least processor has a CRC instruction (src/host/processor_check.cpp). Wider ones are picked at run time.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   target_compile_options(drumlin_flags INTERFACE -march=x86-64-v2)
-  # From GCC 13 on -O2 implies these, and files with -O1 would refuse the precompiled header.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  # GCC's -O2 implies these, and files with -O1 would refuse the precompiled header.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     target_compile_options(drumlin_flags INTERFACE -munroll-only-small-loops -mvzeroupper)
   endif()
 elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)

@@ -10,7 +10,7 @@ import release
 
 LIST = "libraries.cdx.json"
 # Licences that ask for no notice in a compiled program: of the compiler's libraries, Valgrind's headers and Boost.
-NO_NOTICE = re.compile(r"gcc-\d+(-cross)?|valgrind|boost.*")
+NO_NOTICE = re.compile(r"gcc(-\d+(-cross)?)?|valgrind|boost.*")
 # The program has no code of these but what their headers define as the interface to the system.
 ONLY_INTERFACES = {"glibc", "linux", "cross-toolchain-base"}
 
@@ -22,10 +22,11 @@ class Library:
     name: str
     version: str
     licence: Path
+    is_debians: bool = True
 
     def purl(self) -> str:
         name, version = urllib.parse.quote(self.name), urllib.parse.quote(self.version, safe=":")
-        return f"pkg:deb/debian/{name}@{version}?arch=source"
+        return f"pkg:deb/debian/{name}@{version}?arch=source" if self.is_debians else f"pkg:generic/{name}@{version}"
 
 
 def installed_packages_of(program: str) -> set[str]:
@@ -34,7 +35,7 @@ def installed_packages_of(program: str) -> set[str]:
     objects = [name for name in inputs if name.endswith(".o")]
     archives = {name for name in inputs if re.fullmatch(r"/usr/lib/.*\.a", name)}
     dependencies = release.output("ninja", "-C", release.BUILD, "-t", "deps", *objects)
-    headers = set(re.findall(r"^ +(/usr/\S+)$", dependencies, re.MULTILINE))
+    headers = set(re.findall(r"^ +(/usr/(?!local/)\S+)$", dependencies, re.MULTILINE))
     if not archives or not headers:
         raise release.ReleaseError(f"ninja does not say what {program} was built from")
     embedded = {name for name in inputs if name.startswith("/usr/share/nodejs/")}  # the console's library
@@ -54,6 +55,8 @@ def libraries_of(program: str) -> list[Library]:
     portable = release.BUILD / "portable"
     for name, version in map(str.split, (portable / "sources.txt").read_text(encoding="utf-8").splitlines()):
         found[name] = Library(name, version, portable / name / "copyright")
+    if not any(name.startswith("gcc-") for name in found):  # the compiler, whose C++ library it has, is not Debian's
+        found["gcc"] = Library("gcc", release.output(release.tool("g++"), "-dumpfullversion"), Path(), is_debians=False)
     return [found[name] for name in sorted(found.keys() - ONLY_INTERFACES)]
 
 

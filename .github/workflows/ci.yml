@@ -39,6 +39,7 @@ jobs:
           path: /ccache
           key: ccache-fast-${{ github.sha }}
           restore-keys: ccache-
+      - uses: ./.github/actions/toolchain
       - run: tools/test --fast
 
   test:
@@ -69,6 +70,7 @@ jobs:
           restore-keys: |
             ccache-fast-${{ github.sha }}
             ccache-
+      - uses: ./.github/actions/toolchain
       - run: .ci/run
       - uses: actions/upload-artifact@v7
         if: failure()

@@ -52,6 +52,7 @@ jobs:
           path: /ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
+      - uses: ./.github/actions/toolchain
       - run: tools/test --part "$PART"
 
   campaign:
@@ -76,6 +77,7 @@ jobs:
           path: /ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
+      - uses: ./.github/actions/toolchain
       - name: Build the simulator
         run: |
           tools/deps

@@ -32,4 +32,5 @@ jobs:
         with:
           fetch-depth: 0  # for tools/lint
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: tools/test

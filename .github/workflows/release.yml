@@ -28,6 +28,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: tools/release "${GITHUB_REF_NAME#v}" --out build/dist
       - uses: actions/upload-artifact@v7
         with:

@@ -9,8 +9,9 @@ ARG COMMIT=""
 ARG SOURCE_DATE_EPOCH=0
 ENV DRUMLIN_COMMIT=$COMMIT SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH
 WORKDIR /src
-COPY tools/deps tools/deps
-RUN tools/deps
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY tools/deps tools/toolchain tools/
+RUN tools/deps && tools/toolchain /opt/toolchain /usr/local/bin
 COPY . .
 # /data is copied apart, below: only --chown keeps its owner with every builder.
 RUN tools/image --root /image && mkdir /volume && rmdir /image/data

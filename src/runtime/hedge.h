@@ -40,9 +40,15 @@ class Hedged {
       (void)shared_->arrived.wait(asked_ < sources_ ? after(runtime_.clock(), delay_) : kNever);
     }
     ++taken_;
+#pragma GCC diagnostic push
+#ifndef __clang__
+// GCC 16 loses track of whether a Result that was moved has a value.
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
     std::optional<Answer> answer(std::move(shared_->answers.front()));
     shared_->answers.pop_front();
     return answer;
+#pragma GCC diagnostic pop
   }
 
  private:

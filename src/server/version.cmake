@@ -4,7 +4,7 @@
 #
 # The commit is that of the environment variable DRUMLIN_COMMIT, else COMMIT, else what git says of TREE. A tree that
 # is no checkout of its own, as one from a source archive, has none.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(commit "$ENV{DRUMLIN_COMMIT}")
 if(NOT commit)

@@ -188,6 +188,7 @@ class Progress(unittest.TestCase):
         os.mkdir(os.path.join(self.root, "tools"))
         shutil.copy(os.path.join(ROOT, "tools", "run"), os.path.join(self.root, "tools", "run"))
         self.script("tools/deps", "exit 0")
+        self.script("tools/toolchain", "exit 0")
         self.script("tools/cluster.py", "import sys; '--check' in sys.argv or print('the nodes of', sys.argv[3:])", "")
         self.script("bin/cmake", '[[ $1 == --build ]] || { echo "-- Configuring done"; exit 0; }\n'
                                  'for i in 1 2 3; do echo "[$i/3] Building CXX object src/a.dir/file$i.cpp.o"; done')

@@ -22,7 +22,8 @@ using namespace drumlin::test;  // NOLINT(google-build-using-namespace): all of 
 using ContextPtr = std::shared_ptr<const Context>;
 
 // One of a kind for the whole binary: keys take their time.
-inline const Issued& issued(const std::string& kind) {
+inline const Issued& issued(std::string_view name) {
+  const std::string kind(name);
   static std::map<std::string, Issued> made;
   const auto it = made.find(kind);
   if (it != made.end()) return it->second;

@@ -45,7 +45,7 @@ class Lines(unittest.TestCase):
     def setUpClass(cls) -> None:
         with Tree({"src/wal/a.cpp": CODE}) as name:
             root = pathlib.Path(name)
-            for command in ("g++ -std=c++20 --coverage -c src/wal/a.cpp", "g++ --coverage a.o", "./a.out"):
+            for command in ("g++ -std=c++23 --coverage -c src/wal/a.cpp", "g++ --coverage a.o", "./a.out"):
                 subprocess.run(command.split(), cwd=root, check=True)
             (root / "counters").mkdir()
             (root / "a.gcda").rename(root / "counters" / str(root / "a.gcda").replace("/", "#"))

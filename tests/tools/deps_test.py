@@ -35,9 +35,9 @@ class Deps(unittest.TestCase):
         self.assertIn("libboost1.81-dev", self.missing(unknown="nothing", installed="libboost-dev"))
 
     def test_it_takes_the_names_that_apt_has(self) -> None:
-        missing = self.missing(unknown="*1.81*|*-14*|*-17-*|librocksdb-dev", installed="cmake")
-        self.assertLessEqual({"libboost-json-dev", "default-jdk-headless", "librocksdb-dev"}, set(missing))
-        self.assertFalse({"libboost1.81-dev", "clang-14", "cmake"} & set(missing))
+        missing = self.missing(unknown="*1.81*|*-22*|librocksdb-dev", installed="ccache")
+        self.assertLessEqual({"libboost-json-dev", "librocksdb-dev"}, set(missing))
+        self.assertFalse({"libboost1.81-dev", "clang-22", "ccache"} & set(missing))
 
     def test_without_apt_it_needs_only_the_programs(self) -> None:
         for name in ("cmake", "c++", "python3"):

@@ -53,12 +53,12 @@ def finder() -> types.ModuleType:
     try:
         return importlib.import_module("mutant_finder")
     except ImportError as error:
-        raise unittest.SkipTest(f"{error}; tools/deps installs python3-clang-14 where apt has it") from error
+        raise unittest.SkipTest(f"{error}; tools/deps installs python3-clang-22 where apt has it") from error
 
 
 def sites_of(code: str) -> list[Site]:
     with Tree({**HEADERS, PATH: INCLUDES + code}) as root:
-        return finder().find(pathlib.Path(root), [PATH], ["-std=c++20", f"-I{root}"])[PATH]
+        return finder().find(pathlib.Path(root), [PATH], ["-std=c++23", f"-I{root}"])[PATH]
 
 
 def changes(code: str) -> list[tuple[str, str]]:
@@ -143,7 +143,7 @@ class Schema(unittest.TestCase):
         program += (f"int (*const plain[])(int) = {{{', '.join(f'f{slot}' for slot in range(len(plain)))}}};\n"
                     'int main() { printf("%d ", f(2)); syncs = 0; printf("%d", plain[mutant::active_slot](2)); }')
         with Tree({**HEADERS, "main.cpp": program, "marks": ""}) as root:
-            subprocess.run(["c++", "-std=c++20", "-o", "main", "main.cpp"], cwd=root, check=True)
+            subprocess.run(["c++", "-std=c++23", "-o", "main", "main.cpp"], cwd=root, check=True)
 
             def results(environment: Mapping[str, str]) -> list[str]:
                 return mutant_runs.measured([f"{root}/main"], environment)[1].split()
@@ -159,7 +159,7 @@ class Schema(unittest.TestCase):
         program = (f'#include "{ROOT}/tools/lib/mutant_switch.h"\n'
                    "int main() { return mutant::less(1, 2, 3) && mutant::greater_equal(2, 3, 3) ? 0 : 1; }")
         with Tree({"main.cpp": program, "marks": ""}) as root:
-            subprocess.run(["c++", "-std=c++20", "-o", "main", "main.cpp"], cwd=root, check=True)
+            subprocess.run(["c++", "-std=c++23", "-o", "main", "main.cpp"], cwd=root, check=True)
             subprocess.run(["./main"], cwd=root, check=True, env={"DRUMLIN_MUTANT_MARKS": "marks"})
             self.assertEqual(pathlib.Path(root, "marks").read_bytes()[2:8], bytes([1, 0, 1, 1, 0, 0]))
 
@@ -305,7 +305,7 @@ class Runs(unittest.TestCase):
 def output_of(source: str, slots: list[int]) -> list[str]:
     """What the program prints with each of these mutants switched on."""
     with Tree({"a.cpp": mutant_sites.switch() + source}) as root:
-        subprocess.run(["c++", "-std=c++20", "-w", "a.cpp"], cwd=root, check=True)
+        subprocess.run(["c++", "-std=c++23", "-w", "a.cpp"], cwd=root, check=True)
         return [subprocess.run([f"{root}/a.out"], env={"DRUMLIN_MUTANT": str(slot)}, capture_output=True, text=True,
                                check=True).stdout for slot in slots]
 
@@ -355,7 +355,7 @@ int main() {
         edits = {3: "unknown", 4: "break"}
         changes = {slot: change for slot, new in edits.items() if (change := self.change("continue", new))}
         with Tree({"a.cpp": mutant_sites.switch() + mutant_blocks.schema(self.ORIGINAL, changes)}) as root:
-            done = subprocess.run(["c++", "-std=c++20", "-fsyntax-only", "a.cpp"], cwd=root, capture_output=True,
+            done = subprocess.run(["c++", "-std=c++23", "-fsyntax-only", "a.cpp"], cwd=root, capture_output=True,
                                   text=True, check=False)
         self.assertEqual(mutant_blocks.blamed(done.stderr), {3})
 
@@ -379,7 +379,7 @@ class Guards(unittest.TestCase):
         slots = {site: slot for slot, site in enumerate((s for s in sites_of(code) if s.kind == "condition"), 1)}
         recording = guard_outcomes.recording(INCLUDES + code, slots)
         with Tree({**HEADERS, "a.cpp": mutant_sites.switch() + recording, "marks": ""}) as root:
-            subprocess.run(["c++", "-std=c++20", "-w", "a.cpp"], cwd=root, check=True)
+            subprocess.run(["c++", "-std=c++23", "-w", "a.cpp"], cwd=root, check=True)
             subprocess.run([f"{root}/a.out"], env={"DRUMLIN_MUTANT_MARKS": f"{root}/marks"}, check=True)
             tally = guard_outcomes.Tally(slots)
             tally.add(pathlib.Path(root, "marks").read_bytes())

@@ -27,7 +27,7 @@ import re
 import sys
 from collections.abc import Iterator, Sequence
 
-sys.path.append("/usr/lib/python3/dist-packages")  # python3-clang-14, for interpreters other than Debian's
+sys.path.append("/usr/lib/python3/dist-packages")  # python3-clang-22, for interpreters other than Debian's
 import cxx
 import mutant_sites
 from clang import cindex

@@ -45,7 +45,7 @@ def _find(build: Build, paths: Sequence[str]) -> dict[str, list[Site]]:
     try:
         import mutant_finder  # patches need no libclang
     except ImportError as error:
-        raise Failure("NO PARSER", f"{error}; tools/deps installs python3-clang-14") from error
+        raise Failure("NO PARSER", f"{error}; tools/deps installs python3-clang-22") from error
     try:
         return mutant_finder.find(build.root, paths, build.units_of(paths[0])[0].parser_flags())
     except mutant_finder.ParseError as error:

@@ -5,6 +5,9 @@
   <artifactId>clients</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <properties>
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
