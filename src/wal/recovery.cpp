@@ -332,6 +332,10 @@ Result<Recovery::Bad> Recovery::judge(Window& window, uint32_t position, uint64_
     if (!later) return bad;
     at = later->offset;
     bad.claimed = std::max(bad.claimed, later->header.durable);
+    // Files are removed only when a batch that gives them up is durable, and so all before it.
+    const Lsn first = files_[files_.oldest()].header.first;
+    if (first > end_.base && first <= later->header.base)
+      bad.claimed = std::max(bad.claimed, later->header.lsn - 1);
     if (!std::exchange(followed, true)) {
       bad.end = at;
       bad.next = later->header.lsn;
