@@ -65,9 +65,11 @@ void kafka_answers(std::string_view input) {
   check_kafka_answer(input, kafka::check_sasl_handshake);
   check_kafka_answer(input, kafka::parse_sasl_authenticate);
   for (int16_t version = kafka::kOldestProduce; version <= kafka::kProduce.version; ++version)
-    check_kafka_answer(input, [&](auto bytes) { return kafka::parse_produce(bytes, version); });
+    check_kafka_answer(input,
+                       [&](const auto& bytes) { return kafka::parse_produce(bytes, version); });
   for (int16_t version = kafka::kOldestMetadata; version <= kafka::kMetadata.version; ++version) {
-    check_kafka_answer(input, [&](auto bytes) { return kafka::parse_metadata(bytes, version); });
+    check_kafka_answer(input,
+                       [&](const auto& bytes) { return kafka::parse_metadata(bytes, version); });
     const auto metadata = kafka::parse_metadata(input, version);
     if (!metadata.ok()) continue;
     DRUMLIN_CHECK(!metadata->leaders.empty());

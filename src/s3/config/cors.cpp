@@ -22,7 +22,7 @@ Result<std::shared_ptr<const CorsRules>> Cors::rules_of(std::string_view bucket,
   }
   if (item.is(Code::kNotFound) && !defaults_->rules().empty()) return defaults_;
   DRUMLIN_TRY(item.status());
-  return item->value.empty() ? defaults_ : rules_.get(std::move(item->value));
+  return item->value.empty() ? defaults_ : rules_.get(item->value);
 }
 
 Outcome<Response> Cors::preflight(const http::RequestHead& head, const Target& target,

@@ -20,7 +20,8 @@ Result<std::optional<ObjectRecord>> version_with_body(const Source& from, std::s
                  find_version(from.view, from.keys, name.incarnation, name.key, name.id));
   if (!found) return none;
   VersionItem version = VersionItem::of(std::move(*found));
-  return version.has_body() ? std::optional(std::move(version.kept.object)) : none;
+  if (!version.has_body()) return none;
+  return std::optional(std::move(version.kept.object));
 }
 
 Status locate_bodies_of(const Source& from, const std::string& item, LocatedBodies& out) {
