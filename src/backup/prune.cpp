@@ -24,8 +24,9 @@ class Pruner {
     const Status done = plan_and_delete();
     if (done.ok()) return out_;
     if (marker_) remove_own_files();
-    if (!done.is(Code::kCorrupt) || cuts_.last == 0) return done;
-    // The files that seem to be missing may have been deleted by another prune.
+    if ((!done.is(Code::kCorrupt) && !done.is(Code::kNotFound)) || cuts_.last == 0) return done;
+    // The files that seem to be missing may have been deleted by another prune, also the one that
+    // this prune was writing.
     DRUMLIN_ASSIGN(const auto newest, newest_base(files_));
     return newest != cuts_.base ? another_prune() : done;
   }
