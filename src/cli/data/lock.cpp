@@ -171,7 +171,12 @@ int LockRun::run_command() {
   runtime_.spawn("renew", [this] { keep_renewing(); });
   // The time comes first: after a pause of this process the watchdog has killed the command.
   while (!lost_ && !expired_ && now() < terminate_at()) {
-    if (const auto code = child_->poll()) return *code;
+    if (const auto code = child_->poll()) {
+      // The pause may have begun after the clock was read, which only happens at a wait.
+      runtime_.sleep_for(1ms).ignore();
+      if (now() < terminate_at() + time_to_exit()) return *code;
+      break;
+    }
     (void)changed_.wait(terminate_at());
   }
   ending_ = true;
