@@ -1,5 +1,5 @@
-// Stands before the header of Cap'n Proto 0.9, as Debian 12 has it. That release expects the compiler
-// to reverse the operands of ==, which current compilers no longer do if a class also declares !=.
+// Stands before the header of Debian 12's Cap'n Proto 0.9. That release expects the compiler to
+// reverse the operands of ==, which current compilers no longer do if a class also declares !=.
 #pragma once
 
 #include_next <kj/string.h>
