@@ -335,9 +335,9 @@ class OneRun {
     }
     if (!owed("clients", [&] { return clients_done() && commands_done(); })) return;
     // Sites have features that wait for every node, also in a new cluster whose nodes have not
-    // been up together yet.
-    if (site_clients_ && (plan_.old_nodes != 0 || !cluster_.serves_all_features()))
-      first_.bring_back();
+    // been up together yet. Without early faults they have, whatever nodes show that are starting.
+    const bool may_be_new = plan_.early != 0 && !cluster_.serves_all_features();
+    if (site_clients_ && (plan_.old_nodes != 0 || may_be_new)) first_.bring_back();
     if ((site_clients_ && !await_site_clients()) || !writes() || !answers()) return;
     if (plan_.comeback != 0 && !first_.is_complete()) {
       first_.bring_back();
