@@ -11,8 +11,13 @@
 namespace drumlin::host {
 namespace {
 
-// Two TLS handshakes and MD5, which must not take the threads that the shards need.
+// For MD5 and the other jobs of requests, which must not take the threads that the shards need.
 constexpr size_t kJobsOfAFront = 3;
+
+// Two TLS handshakes for each reactor, and two more, so that handshakes cannot hold up all bodies.
+size_t computing_threads(const Host::Options& options) {
+  return 2 * options.reactors + 2;
+}
 
 // The share of the process's fibers for all reactors but the first. That one needs as many again to
 // answer their requests, and some of its own.
@@ -26,11 +31,16 @@ struct FirstReactor {
       : first(most_fibers() - fibers_of_others(options)),
         files(first, "drumlin-file", options.file_threads),
         jobs(first, "drumlin-job", options.job_threads + kJobsOfAFront * (options.reactors - 1)),
+        computations(first, "drumlin-compute", computing_threads(options)),
         worker(first, "drumlin-worker", 1) {}
+  SharedThreads shared() { return {jobs, computations, closer}; }
+
   Reactor first;
   Pool files;
   Pool jobs;
+  Pool computations;
   Pool worker;
+  Closer closer;
 };
 
 }  // namespace
@@ -38,7 +48,7 @@ struct FirstReactor {
 class Host::Impl final : private FirstReactor, public ReactorRuntime {
  public:
   explicit Impl(const Options& options)
-      : FirstReactor(options), ReactorRuntime(first, jobs, options.look_up_name) {}
+      : FirstReactor(options), ReactorRuntime(first, shared(), options.look_up_name) {}
 
   Status start(const Options& options) {
     DRUMLIN_TRY(open());
@@ -49,10 +59,12 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
     }
     DRUMLIN_TRY(files.start());
     DRUMLIN_TRY(jobs.start());
+    DRUMLIN_TRY(computations.start());
     DRUMLIN_TRY(worker.start());
+    DRUMLIN_TRY(closer.start());
     for (size_t i = 1; i < options.reactors; ++i) {
       const size_t fibers = fibers_of_others(options) / (options.reactors - 1);
-      threads_.push_back(std::make_unique<ReactorThread>(fibers, jobs, options.look_up_name));
+      threads_.push_back(std::make_unique<ReactorThread>(fibers, shared(), options.look_up_name));
       DRUMLIN_TRY(threads_.back()->start());
       others_.push_back(&threads_.back()->runtime());
     }
@@ -65,12 +77,14 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
         first, [this] { stop_.cancel(); }, std::move(hangup));
     const Status installed = signals.install();
     if (!installed.ok()) halt(installed.to_string());
+    const Closer::Scope closing(closer);
     std::optional<int> ended;
     spawn("main", [&] { ended = main(*this, stop_); });
     while (!ended)
       first.turn();
     // Jobs refer to the stacks of the fibers that wait for them: first the ones, then the others.
     jobs.stop();
+    computations.stop();
     worker.stop();
     files.stop();
     if (disk_) disk_->stop_drives();
@@ -80,6 +94,7 @@ class Host::Impl final : private FirstReactor, public ReactorRuntime {
       thread->end();
     scheduler().kill(domain());
     first.drop_posted();
+    closer.stop();
     return *ended;
   }
 

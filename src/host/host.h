@@ -1,7 +1,8 @@
-// Host: the production runtime. Reactor threads run the fibers; two small pools of threads take
-// what would block them: file calls, and the jobs of Runtime::offload. They are apart because a job
-// may wait for a file (a kv flush waits for the log to be synced), and so that a sync never queues
-// behind hashing. Names are resolved on threads of their own (resolver.h).
+// Host: the production runtime. Reactor threads run the fibers; small pools of threads take what
+// would block them: file calls, the jobs of Runtime::offload, and those of Runtime::compute. They
+// are apart because a job may wait for a file (a kv flush waits for the log to be synced), so that
+// a sync never queues behind hashing, and so that a TLS handshake never queues behind a disk. Other
+// threads resolve names (resolver.h) and close deleted files (closer.h).
 //
 // One Host a process runs at a time: while it does, it owns SIGINT, SIGTERM and SIGPIPE.
 #pragma once

@@ -23,9 +23,9 @@ uint64_t random_seed() {
 
 }  // namespace
 
-ReactorRuntime::ReactorRuntime(Reactor& reactor, Pool& jobs, NameLookup lookup)
+ReactorRuntime::ReactorRuntime(Reactor& reactor, SharedThreads shared, NameLookup lookup)
     : reactor_(reactor),
-      jobs_(jobs),
+      shared_(shared),
       resolver_(reactor, lookup ? std::move(lookup) : NameLookup(look_up)),
       sockets_(reactor, resolver_),
       rng_(random_seed()) {}
@@ -45,8 +45,8 @@ void ReactorRuntime::halt(std::string_view reason) {
   ::_exit(kHaltedExitCode);
 }
 
-ReactorThread::ReactorThread(size_t max_fibers, Pool& jobs, NameLookup lookup)
-    : reactor_(max_fibers), runtime_(reactor_, jobs, std::move(lookup)) {}
+ReactorThread::ReactorThread(size_t max_fibers, SharedThreads shared, NameLookup lookup)
+    : reactor_(max_fibers), runtime_(reactor_, shared, std::move(lookup)), closer_(shared.closer) {}
 
 Status ReactorThread::start() {
   DRUMLIN_TRY(runtime_.open());
@@ -60,6 +60,7 @@ Status ReactorThread::start() {
 
 void ReactorThread::run() noexcept {
   ::pthread_setname_np(::pthread_self(), "drumlin-front");
+  const Closer::Scope closing(closer_);
   while (!pausing_)
     reactor_.turn();
   paused_.set_value();

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "host/files/closer.h"
 #include "host/net/resolver.h"
 #include "host/net/sockets.h"
 #include "host/pool.h"
@@ -14,11 +15,18 @@
 
 namespace drumlin::host {
 
+// The threads that work for all reactors of a Host, and outlive them.
+struct SharedThreads {
+  Pool& jobs;
+  Pool& computations;
+  Closer& closer;
+};
+
 // Has no disk.
 class ReactorRuntime : public Runtime {
  public:
-  // `reactor` and `jobs` outlive it.
-  ReactorRuntime(Reactor& reactor, Pool& jobs, NameLookup lookup);
+  // `reactor` outlives it.
+  ReactorRuntime(Reactor& reactor, SharedThreads shared, NameLookup lookup);
   // Opens the reactor, too.
   Status open();
 
@@ -29,7 +37,10 @@ class ReactorRuntime : public Runtime {
   Disk& disk() override { DRUMLIN_UNREACHABLE("only a node's first reactor has a disk"); }
   const Rng& random() override { return rng_; }
   void secure_random(std::span<char> into) override;
-  void run_job(std::function<void()> job) override { jobs_.run(reactor_, std::move(job)); }
+  void run_job(std::function<void()> job) override { shared_.jobs.run(reactor_, std::move(job)); }
+  void run_computation(std::function<void()> job) override {
+    shared_.computations.run(reactor_, std::move(job));
+  }
   void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
   [[noreturn]] void halt(std::string_view reason) override;
   std::string boot_id() override { return boot_id_; }
@@ -37,7 +48,7 @@ class ReactorRuntime : public Runtime {
 
  private:
   Reactor& reactor_;
-  Pool& jobs_;
+  SharedThreads shared_;
   Resolver resolver_;
   Sockets sockets_;
   Rng rng_;
@@ -49,7 +60,7 @@ class ReactorRuntime : public Runtime {
 // kills its fibers.
 class ReactorThread {
  public:
-  ReactorThread(size_t max_fibers, Pool& jobs, NameLookup lookup);
+  ReactorThread(size_t max_fibers, SharedThreads shared, NameLookup lookup);
   ~ReactorThread() { end(); }
   ReactorThread(const ReactorThread&) = delete;
   ReactorThread& operator=(const ReactorThread&) = delete;
@@ -68,6 +79,7 @@ class ReactorThread {
 
   Reactor reactor_;
   ReactorRuntime runtime_;
+  Closer& closer_;
   bool pausing_ = false;  // only for the thread
   std::promise<void> paused_;
   std::future<void> has_paused_ = paused_.get_future();

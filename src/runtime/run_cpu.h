@@ -11,11 +11,11 @@ namespace drumlin {
 // From this size on, such work costs much more than a hop to another thread.
 inline constexpr size_t kOffloadBytes = 256 << 10;
 
-// Runs `job` on the reactor if it has few bytes to process, and otherwise as Runtime::offload().
+// Runs `job` on the reactor if it has few bytes to process, and otherwise as Runtime::compute().
 template <typename Job>
 void run_cpu(Runtime& runtime, size_t bytes, Job job) {
   if (bytes >= kOffloadBytes || runtime.buggify("runtime.small_job")) {
-    runtime.offload(std::move(job));
+    runtime.compute(std::move(job));
   } else {
     job();
   }

@@ -64,6 +64,13 @@ class Runtime {
     }
   }
 
+  // As offload(), for a job that only computes: it has no result, and touches no file and no store.
+  // Such jobs have threads of their own, so they go on while others hang on a disk.
+  void compute(std::function<void()> job, CallSite site = CallSite::here()) {
+    run_computation(std::move(job));
+    may_wait(site);
+  }
+
   // As offload(), on a thread that runs only such jobs, one at a time. They must not block, and so
   // never wait behind a slow disk. Only for the first reactor.
   virtual void run_on_worker(std::function<void()> job) { run_job(std::move(job)); }
@@ -129,6 +136,8 @@ class Runtime {
  protected:
   // As offload().
   virtual void run_job(std::function<void()> job) = 0;
+  // As compute().
+  virtual void run_computation(std::function<void()> job) { run_job(std::move(job)); }
 
   Chaos* chaos_ = nullptr;
 };

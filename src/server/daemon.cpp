@@ -24,7 +24,11 @@ namespace drumlin::server {
 
 namespace {
 
-constexpr size_t kOtherFiles = 256;  // the log, segments or bodies, peers, listeners, directories
+// A busy node keeps 128 segments, 96 large bodies, 32 partial files and 16 files of the log open,
+// and 64 deleted files may wait to be closed. The rest of these two numbers is for the nearest
+// peers, listeners, reactors and drives. Only the first is a condition for a start.
+constexpr size_t kOtherFiles = 256;
+constexpr size_t kFurtherFiles = 256;
 constexpr size_t kFewConnections = 16;
 constexpr size_t kFewPartialFiles = 32;  // among kOtherFiles
 constexpr size_t kPeerFiles = 768;       // beyond kOtherFiles: six connections to each of 128 nodes
@@ -45,6 +49,16 @@ size_t usual_reactors(const node::Config& config) {
   return std::clamp(host::usable_cores() / sharing, size_t{1}, kMost);
 }
 
+// Takes kFurtherFiles from the `left` files of clients, and returns what remains of these. If they
+// are few, the key-value store gives up to a quarter of its files: it can open its tables again.
+size_t reserve_further_files(size_t left, node::Config& config) {
+  const size_t spare = left - std::min(left, kUnsharedFiles);
+  const size_t from_store = std::min<size_t>(kFurtherFiles - std::min(kFurtherFiles, spare),
+                                             config.kv_max_open_files / 4);
+  config.kv_max_open_files -= static_cast<uint32_t>(from_store);
+  return left - std::min(kFurtherFiles - from_store, left - kFewConnections);
+}
+
 // A node that runs out of files halts at the first that it cannot open, so connections get what is left.
 Status fit_into(size_t files, node::Config& config) {
   node::Limits& limits = config.limits;
@@ -59,22 +73,26 @@ Status fit_into(size_t files, node::Config& config) {
   }
   const size_t share = (std::max(files - others, kUnsharedFiles) - kUnsharedFiles) / kShareOfFiles;
   limits.partial_files = std::min(limits.partial_files, kFewPartialFiles + share);
-  const size_t left =
-      files - others - (limits.partial_files - kFewPartialFiles) - std::min(kPeerFiles, share);
-  if (limits.max_connections + limits.max_watchers <= left) return {};
-  limits.shared_files = left;
+  size_t tables = config.kv_max_open_files;
+  const size_t left = reserve_further_files(
+      files - others - (limits.partial_files - kFewPartialFiles) - std::min(kPeerFiles, share),
+      config);
   const auto lower = [files](size_t& limit, size_t max, const char* what, const char* setting) {
     if (limit <= max) return;
     std::fprintf(stderr,
                  "drumlin: this process may open %zu files (ulimit -n): %zu %s at most, not "
-                 "limits.%s = %zu\n",
+                 "%s = %zu\n",
                  files, max, what, setting, limit);
     limit = max;
   };
-  lower(limits.max_connections, limits.shared_files, "S3 connections", "max_connections");
-  // Watchers must not take all files from S3 clients.
-  lower(limits.max_watchers, std::max(limits.max_api_connections, limits.shared_files / 3 * 2),
-        "watchers", "max_watchers");
+  if (limits.max_connections + limits.max_watchers > left) {
+    limits.shared_files = left;
+    lower(limits.max_connections, left, "S3 connections", "limits.max_connections");
+    // Watchers must not take all files from S3 clients.
+    lower(limits.max_watchers, std::max(limits.max_api_connections, left / 3 * 2), "watchers",
+          "limits.max_watchers");
+  }
+  lower(tables, config.kv_max_open_files, "open tables", "storage.kv_max_open_files");
   return {};
 }
 

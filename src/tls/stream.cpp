@@ -394,7 +394,7 @@ Status Connection::step(Way way, Outcome& outcome) {
   }
   DRUMLIN_TRY(options_.offloads->acquire(1, deadline_of(way)));
   const Permit permit(*options_.offloads);
-  runtime_.offload([&] {
+  runtime_.compute([&] {
     outcome = attempt_handshake();
     context_->parts().library.leave_thread();
   });

@@ -92,6 +92,8 @@ class Startup(Refusals):
         self.addCleanup(daemon.wait)
         self.addCleanup(daemon.kill)
         self.assertRegex(daemon.stderr.readline(), "2000 files.*: 272 S3 connections at most")
+        self.assertIn("watchers at most", daemon.stderr.readline())
+        self.assertIn("768 open tables at most", daemon.stderr.readline())
         while '"msg":"serving"' not in (line := daemon.stderr.readline()):
             self.assertNotEqual(line, "", "it ended")
         daemon.terminate()

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/run_cpu.h"
 #include "tests/host/fixture.h"
 
 namespace drumlin::host::test {
@@ -76,6 +77,18 @@ TEST(Offload, FromManyFibers) {
     fibers.wait();
     EXPECT_EQ(ran, 2000);
     EXPECT_EQ(sum, 200 * 10 * (199 + 9) / 2);
+  });
+}
+
+TEST(Offload, ComputationsGoOnWhileAllJobsHang) {
+  on_host([](Runtime& runtime) {
+    std::latch computed(1);
+    Fibers fibers(runtime);
+    for (int i = 0; i < 8; ++i) {  // more than there are threads for
+      fibers.spawn([&] { runtime.offload([&] { computed.wait(); }); });
+    }
+    fibers.spawn([&] { run_cpu(runtime, kOffloadBytes, [&] { computed.count_down(); }); });
+    fibers.wait();
   });
 }
 

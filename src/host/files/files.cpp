@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "host/error.h"
+#include "host/files/closer.h"
 #include "host/files/data_dir.h"
 #include "host/files/direct_io.h"
 
@@ -78,6 +79,10 @@ struct CloseDir {
 };
 
 }  // namespace
+
+BlockingPosixFile::~BlockingPosixFile() {
+  Closer::close(std::move(fd_));
+}
 
 Status BlockingPosixFile::error(std::string_view what, int error) const {
   return file_error(what, path_, error);
@@ -222,6 +227,9 @@ Result<std::unique_ptr<BlockingPosixFile>> BlockingPosixDisk::open_posix(std::st
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0) return file_error("open", path, errno);
   if (S_ISDIR(info.st_mode)) return file_error("open", path, EISDIR);  // O_RDONLY lets it through
+  // Reactors read cached pages, and an update of the access time may wait for the journal. Only the
+  // owner may set this flag. As a flag of openat() it could fail after the file has been created.
+  (void)::fcntl(fd.get(), F_SETFL, O_NOATIME);
   return std::make_unique<BlockingPosixFile>(std::move(fd), std::move(name));
 }
 

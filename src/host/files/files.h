@@ -15,6 +15,8 @@ class BlockingPosixFile final : public BlockingFile {
  public:
   // `path` is for messages.
   BlockingPosixFile(Fd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  // Does not make a reactor wait for the deletion of the file: see closer.h.
+  ~BlockingPosixFile() override;
   Result<size_t> read_at(uint64_t offset, std::span<char> into) override;
   Status write_at(uint64_t offset, std::string_view bytes) override;
   Status write_pieces(uint64_t offset, std::span<const std::string_view> pieces) override;
