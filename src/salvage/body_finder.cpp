@@ -9,6 +9,7 @@
 #include "base/hash/digest.h"
 #include "bodies/log/format.h"
 #include "runtime/read_file.h"
+#include "salvage/access.h"
 #include "shard/command.h"
 #include "shard/site/items.h"
 #include "wal/salvage.h"
@@ -39,8 +40,7 @@ void add_staged_writes(const shard::Stage& stage, std::vector<LoggedWrite>& writ
 
 // The owner's body in a logged command. Refused operations take no ordinal, so the ordinal only
 // excludes the first writes. If several bodies fit, the command does not say which one was stored.
-std::optional<Blob> body_in(const FileSpan& stored, const Owner& owner) {
-  const Result<std::string> bytes = stored.read();
+std::optional<Blob> body_in(const Result<std::string>& bytes, const Owner& owner) {
   const auto command = bytes.ok() ? shard::decode_command(*bytes) : bytes.status();
   if (!command.ok()) return std::nullopt;
   std::vector<LoggedWrite> writes;
@@ -73,16 +73,6 @@ std::optional<Blob> body_in(const FileSpan& stored, const Owner& owner) {
   return Blob(std::string(fitting.front().body));
 }
 
-// Truncated at the end of the file; empty if the file cannot be read.
-std::string read_part(const FileName& name, uint64_t offset, uint64_t length) {
-  const auto file = name.disk->open(name.path, OpenMode::kRead);
-  if (!file.ok()) return {};
-  std::string bytes(length, '\0');
-  const auto got = read_again(**file, offset, bytes);
-  bytes.resize(got.ok() ? *got : 0);
-  return bytes;
-}
-
 // Empty if the directory does not exist.
 Result<std::vector<DirEntry>> entries_of(BlockingDisk& disk, const std::string& directory) {
   auto entries = disk.list(directory);
@@ -107,15 +97,32 @@ std::optional<Blob> BodyFinder::missed(const bodies::BodyKey& body) {
   return std::nullopt;
 }
 
+void BodyFinder::note_obstacle(const Status& status) {
+  if (obstacle_.ok()) obstacle_ = obstacle_in(status);
+}
+
+// Truncated at the end of the file; empty if the file cannot be read.
+std::string BodyFinder::read_part(const FileName& name, uint64_t offset, uint64_t length) {
+  const auto file = name.disk->open(name.path, OpenMode::kRead);
+  note_obstacle(file.status());
+  if (!file.ok()) return {};
+  std::string bytes(length, '\0');
+  const auto got = read_again(**file, offset, bytes);
+  bytes.resize(got.ok() ? *got : 0);
+  return bytes;
+}
+
 std::optional<Blob> BodyFinder::assemble(const bodies::BodyKey& body) {
+  const auto on_read = [this](const Status& status) { note_obstacle(status); };
   const auto offer = [&](const bodies::PieceKey& piece, const KvBodyStore::Accept& accept) {
     for (const DataDirectory& directory : directories_) {
-      if (directory.stores->offer(piece, accept)) return true;
+      if (directory.stores->offer(piece, accept, on_read)) return true;
     }
     const auto [first, last] = places_of(body).pieces.equal_range({body.n, piece.piece});
     return std::any_of(first, last, [&](const auto& found) {
       const Record& record = found.second;
       auto value = record.data.read();
+      note_obstacle(value.status());
       if (value.ok() && record.codec != bodies::Codec::kNone) {
         value = bodies::decompress_up_to(record.codec, *value,
                                          KvBodyStore::kHeaderBytes + KvBodyStore::kPieceBytes);
@@ -137,7 +144,9 @@ std::optional<Blob> BodyFinder::inline_body(const Owner& owner, const ShardLog& 
   if (entry != log.entries.end()) commands.push_back(entry->second.command);
   // Of several entries with this index, the one that was written last has replaced the others.
   for (auto command = commands.rbegin(); command != commands.rend(); ++command) {
-    if (auto body = body_in(*command, owner)) return body;
+    const Result<std::string> bytes = command->read();
+    note_obstacle(bytes.status());
+    if (auto body = body_in(bytes, owner)) return body;
   }
   // A body with its own file had its checksums in its rows. An encrypted body is checked when it is
   // decrypted.
@@ -157,6 +166,7 @@ BodyFinder::Files BodyFinder::files_of(std::span<const DataDirectory> directorie
     disks.push_back(directory.disk);
     for (BlockingDisk* const disk : disks) {
       auto file = drives::FileReader::open(*disk, {shard, body, 0, 0, 0});
+      note_obstacle(file.status());
       if (file.ok()) out.push_back(std::move(*file));
     }
   }
@@ -170,7 +180,7 @@ Result<Blob> BodyFinder::read_chunk(const drives::FileReader& file, const shard:
   return file.read_expected(offset, size, body.crcs[number], buffers_);
 }
 
-bool BodyFinder::has_own_file(uint32_t shard, const shard::LargeBody& body) const {
+bool BodyFinder::has_own_file(uint32_t shard, const shard::LargeBody& body) {
   const auto is_intact = [&](const auto& file) {
     for (uint32_t number = 0; number < body.crcs.size(); ++number) {
       if (!read_chunk(*file, body, number).ok()) return false;

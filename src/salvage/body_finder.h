@@ -39,13 +39,15 @@ class BodyFinder {
   std::optional<Blob> inline_body(const Owner& owner, const ShardLog& log);
   std::optional<Blob> chunk(uint32_t shard, const shard::LargeBody& body, uint32_t number);
   // Whether the first directory has a body file with all chunks intact.
-  bool has_own_file(uint32_t shard, const shard::LargeBody& body) const;
+  bool has_own_file(uint32_t shard, const shard::LargeBody& body);
   // As DescribeBody of reconcile.h.
   std::optional<shard::LargeBody> describe(uint32_t shard, uint64_t number, uint64_t size,
                                            bool sealed);
 
   // The number of lookups that found no body.
   size_t misses() const { return misses_; }
+  // The first obstacle (access.h) that a lookup has met. After one, a miss does not mean a loss.
+  const Status& obstacle() const { return obstacle_; }
   // Looks for the bodies that were not found so far, so that later calls find them.
   Status search_files();
 
@@ -64,9 +66,11 @@ class BodyFinder {
   };
 
   using Files = std::vector<std::shared_ptr<const drives::FileReader>>;
-  static Files files_of(std::span<const DataDirectory> directories, uint32_t shard, uint64_t body);
+  Files files_of(std::span<const DataDirectory> directories, uint32_t shard, uint64_t body);
   Result<Blob> read_chunk(const drives::FileReader& file, const shard::LargeBody& body,
                           uint32_t number) const;
+  void note_obstacle(const Status& status);
+  std::string read_part(const FileName& name, uint64_t offset, uint64_t length);
   std::optional<Blob> assemble(const bodies::BodyKey& body);
   const Places& places_of(const bodies::BodyKey& body) const;
   std::optional<Blob> missed(const bodies::BodyKey& body);
@@ -78,6 +82,7 @@ class BodyFinder {
   const Places nowhere_{};
   const BufferPool buffers_;
   size_t misses_ = 0;
+  Status obstacle_;
 };
 
 }  // namespace drumlin::salvage

@@ -6,6 +6,7 @@
 #include <bit>
 
 #include "base/tenant.h"
+#include "salvage/access.h"
 #include "salvage/owners.h"
 #include "shard/apply.h"
 #include "shard/buckets/namespaces.h"
@@ -104,7 +105,7 @@ void Catalogue::add_objects(uint32_t shard, const RecoveredState& state) {
   }
 }
 
-void Catalogue::add_log(const ShardLog& log) {
+Status Catalogue::add_log(const ShardLog& log) {
   const auto add = [this]<typename T>(const T& write) {
     if constexpr (std::is_same_v<T, shard::SetLock>) {
       if (write.lock != shard::ObjectLock()) locked_.insert(write.incarnation);
@@ -114,6 +115,7 @@ void Catalogue::add_log(const ShardLog& log) {
   };
   for (const auto& [index, entry] : log.entries) {
     const Result<std::string> bytes = entry.command.read();
+    DRUMLIN_TRY(obstacle_in(bytes.status()));
     const auto command = bytes.ok() ? shard::decode_command(*bytes) : bytes.status();
     if (!command.ok()) continue;
     command->payload.visit([&](const auto& payload) {
@@ -122,6 +124,7 @@ void Catalogue::add_log(const ShardLog& log) {
         std::ranges::for_each(payload.operations, add);
     });
   }
+  return {};
 }
 
 Status Catalogue::add_partitions(const OldStores::Store& store) {

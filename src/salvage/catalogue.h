@@ -21,7 +21,7 @@ class Catalogue {
   // Collects what the shards in the store show of their buckets. Call it first. Blocks.
   Status add_partitions(const OldStores::Store& store);
   // The same for the entries of a log, which may be in no store yet.
-  void add_log(const ShardLog& log);
+  Status add_log(const ShardLog& log);
   // Takes the records from the merged rows of shard 0. If those are not exact, it adds the records
   // that are missing, rebuilds the indexes of users, and returns notes for the operator.
   Result<std::vector<std::string>> take_records(ShardRows& rows, bool exact);

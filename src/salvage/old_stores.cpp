@@ -43,7 +43,8 @@ Result<std::shared_ptr<const OldStores>> OldStores::open(
   return std::shared_ptr<const OldStores>(std::move(out));
 }
 
-std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece) const {
+std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece,
+                                            const OnRead& on_read) const {
   constexpr uint32_t kChunks = bodies::BodyKey::kChunks;
   std::vector<std::string> rows;
   for (const Store& store : stores_) {
@@ -54,6 +55,7 @@ std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece) const
       bodies::PieceKey there = piece;
       there.body.generation = generation;
       auto row = store.rows->get(there.encode());
+      if (on_read) on_read(row.status());
       if (!row.ok() || !*row || !(*row)->value) continue;
       std::string& value = *(*row)->value;
       if (!contains(rows, value)) rows.push_back(std::move(value));
@@ -62,11 +64,12 @@ std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece) const
   return rows;
 }
 
-bool OldStores::offer(const bodies::PieceKey& piece,
-                      const bodies::KvBodyStore::Accept& accept) const {
-  return std::ranges::any_of(rows_of(piece), [&](const std::string& row) {
+bool OldStores::offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept,
+                      const OnRead& on_read) const {
+  return std::ranges::any_of(rows_of(piece, on_read), [&](const std::string& row) {
     if (values_ == nullptr || !values_->is_row(row)) return accept(row);
     const auto value = values_->reader()->read(piece.encode(), row, kv::Access::kBlocking);
+    if (on_read) on_read(value.status());
     return value.ok() && accept(*value);
   });
 }

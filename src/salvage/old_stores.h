@@ -2,6 +2,7 @@
 // rows refer to. Read-only. All calls block, and may run on several threads at once.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -28,10 +29,13 @@ class OldStores {
       std::shared_ptr<const bodies::Values> values);
 
   const std::vector<Store>& stores() const { return stores_; }
+  // Is told the status of each read.
+  using OnRead = std::function<void(const Status&)>;
   // The stores' values for the key of this piece, in any generation. Unreadable rows are left out.
-  std::vector<std::string> rows_of(const bodies::PieceKey& piece) const;
+  std::vector<std::string> rows_of(const bodies::PieceKey& piece, const OnRead& on_read = {}) const;
   // As bodies::KvBodyStore::Candidates.
-  bool offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept) const;
+  bool offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept,
+             const OnRead& on_read = {}) const;
 
  private:
   std::vector<Store> stores_;

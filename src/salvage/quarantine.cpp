@@ -7,6 +7,7 @@
 #include "base/search.h"
 #include "kv/rocksdb/rocksdb.h"
 #include "runtime/read_file.h"
+#include "salvage/access.h"
 
 namespace drumlin::salvage {
 namespace {
@@ -53,12 +54,15 @@ Result<std::vector<std::string>> set_aside_stores(const Result<std::vector<DirEn
   return out;
 }
 
-std::string recorded_losses(BlockingDisk& disk) {
+Result<std::string> recorded_losses(BlockingDisk& disk) {
   const auto directories = set_aside_stores(disk.list(kStoreDirectory));
   std::string out;
+  DRUMLIN_TRY(obstacle_in(directories.status()));
   if (!directories.ok()) return out;
   for (const std::string& directory : *directories) {
-    if (const auto text = read_damaged_file(disk, directory + kLossesFile); text.ok()) out += *text;
+    const auto text = read_damaged_file(disk, directory + kLossesFile);
+    DRUMLIN_TRY(obstacle_in(text.status()));
+    if (text.ok()) out += *text;
   }
   return out;
 }

@@ -22,8 +22,9 @@ inline constexpr const char* kStoreDirectory = "kv";
 // `entries`: the listing of kStoreDirectory.
 Result<std::vector<std::string>> set_aside_stores(const Result<std::vector<DirEntry>>& entries);
 
-// What the files of losses on this disk say, as far as they can be read. Empty if there are none.
-std::string recorded_losses(BlockingDisk& disk);
+// What the files of losses on this disk say, as far as they are not damaged. Empty if there are
+// none. Fails on an obstacle (access.h).
+Result<std::string> recorded_losses(BlockingDisk& disk);
 
 class Quarantine {
  public:

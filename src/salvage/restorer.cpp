@@ -48,7 +48,7 @@ Result<std::unique_ptr<Restorer>> Restorer::open(std::vector<DataDirectory> dire
       DRUMLIN_TRY(out->catalogue_.add_partitions(store));
   }
   for (uint32_t shard = 0; shard < out->options_.replicas.size(); ++shard)
-    out->catalogue_.add_log(out->logs_.of(shard));
+    DRUMLIN_TRY(out->catalogue_.add_log(out->logs_.of(shard)));
   // Every shard may need the records of the buckets, also if this node has no replica of them.
   std::vector<std::string> notes;
   const ShardLog log = out->logs_.of(shard::kCatalogueShard);
@@ -106,6 +106,7 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
   report.exact = state.exact;
   report.losses.entries = state.lost_entries;
   DRUMLIN_TRY(restore_bodies(state, log, report));
+  DRUMLIN_TRY(finder_.obstacle());
   if (!searched_ && finder_.misses() != misses) return std::optional<ShardReport>();
   report.written = report.complete() || options_.accept_loss || has_all_replicas(shard);
   if (report.written && target_ != nullptr) {

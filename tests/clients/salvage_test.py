@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import tempfile
 import time
 import unittest
@@ -30,7 +31,7 @@ from support.damage import (
 from support.imported_versions import IDS, send
 from support.program import run_drumlin
 from support.sites import WithSites
-from support.world import World
+from support.world import BINARY, World
 
 
 def flip_row_of(node: Node, key: str, size: int) -> None:
@@ -207,6 +208,25 @@ class SingleNode(Drill):
 
     def test_the_log_and_body_files_restore_all_rows(self) -> None:
         self.lose_all_rows("segment")
+        self.assert_recovers()
+
+    def test_files_that_may_not_be_read_are_not_lost(self) -> None:
+        node = self.lose_all_rows("segment")
+        # Without these capabilities, modes bind root too.
+        plain = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+        body = glob.glob(f"{node.data}/large/*/*")[0]
+        for path in (body, os.path.dirname(body)):
+            mode = os.stat(path).st_mode
+            os.chmod(path, 0)
+            done = subprocess.run([*plain, BINARY, "admin", "salvage", "--config", node.config],
+                                  capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+            os.chmod(path, mode)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(f"{os.path.relpath(path, node.data)}: Permission denied", done.stderr)
+            self.assertIn("run salvage as a user who may read", done.stderr)
+            self.assertEqual(set_aside(node), [])
+        done = self.salvage(node)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assert_recovers()
 
     def test_bodies_are_found_without_any_row(self) -> None:

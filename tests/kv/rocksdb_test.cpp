@@ -74,6 +74,18 @@ class FailingFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus failure;
 };
 
+class ForbiddenNote final : public rocksdb::FileSystemWrapper {
+ public:
+  ForbiddenNote() : rocksdb::FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "ForbiddenNote"; }
+  rocksdb::IOStatus NewSequentialFile(const std::string& name, const rocksdb::FileOptions& file,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* out,
+                                      rocksdb::IODebugContext* context) override {
+    if (name.ends_with("/drumlin-flushed")) return rocksdb::IOStatus::IOError(name, "forbidden");
+    return rocksdb::FileSystemWrapper::NewSequentialFile(name, file, out, context);
+  }
+};
+
 class RocksDb : public testing::Test {
  protected:
   std::unique_ptr<Kv> open() {
@@ -408,6 +420,19 @@ TEST_F(RocksDb, AFlushThatIsTornNeverWas) {
   std::ofstream(file("drumlin-flushed"), std::ios::binary) << flushed;
   const auto kv = open();
   EXPECT_EQ(contents(*kv), (std::map<std::string, std::string>{{"a", "1"}}));
+}
+
+TEST_F(RocksDb, ANoteThatCannotBeOpenedFailsTheStartAndIsKept) {
+  store(10);
+  const std::string manifest = file("MANIFEST");
+  fs::resize_file(manifest, fs::file_size(manifest) - 1);
+  const auto forbidding = rocksdb::NewCompositeEnv(std::make_shared<ForbiddenNote>());
+  options.env = forbidding.get();
+  const Status refused = refusal();
+  EXPECT_EQ(refused.code(), Code::kIo);
+  EXPECT_TRUE(refused.message().contains("drumlin-flushed")) << refused.to_string();
+  options.env = nullptr;
+  EXPECT_EQ(refusal().code(), Code::kCorrupt) << "the note still tells that the MANIFEST is short";
 }
 
 // Compaction of the log and snapshots that arrive flush from jobs of their own.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/hash/digest.h"
@@ -39,19 +40,41 @@ struct Manifest {
   uint64_t flushed = 0;  // its length after the last flush
 };
 
-// Nothing if the current MANIFEST cannot be read, or no intact note is about it.
-std::optional<Manifest> read_manifest(rocksdb::Env& env, const std::string& path) {
+// Nothing if the file is missing or damaged. RocksDB has no codes for a lack of permissions or
+// descriptors, but these show when a file is opened, and bad sectors when it is read.
+Result<std::optional<std::string>> read_if_sound(rocksdb::Env& env, const std::string& path) {
+  constexpr size_t kPieceBytes = 8192;
+  const std::optional<std::string> nothing;
+  std::unique_ptr<rocksdb::SequentialFile> file;
+  const rocksdb::Status opened = env.NewSequentialFile(path, &file, rocksdb::EnvOptions());
+  if (opened.IsPathNotFound() || opened.IsNotFound()) return nothing;
+  if (!opened.ok()) return Status(Code::kIo, opened.ToString());
+  std::string bytes;
+  std::string scratch(kPieceBytes, '\0');
+  for (rocksdb::Slice piece; file->Read(scratch.size(), &piece, scratch.data()).ok();) {
+    if (piece.empty()) return std::optional(std::move(bytes));
+    bytes.append(piece.data(), piece.size());
+  }
+  return nothing;
+}
+
+// Nothing if the current MANIFEST is missing or cannot be read, or no intact note is about it.
+Result<std::optional<Manifest>> read_manifest(rocksdb::Env& env, const std::string& path) {
+  const std::optional<Manifest> nothing;
   Manifest out;
-  std::string noted;
-  if (!rocksdb::ReadFileToString(&env, path + "/CURRENT", &out.name).ok()) return std::nullopt;
+  DRUMLIN_ASSIGN(const auto current, read_if_sound(env, path + "/CURRENT"));
+  if (!current) return nothing;
+  out.name = *current;
   if (out.name.ends_with('\n')) out.name.pop_back();
-  if (!rocksdb::ReadFileToString(&env, path + "/" + kNote, &noted).ok()) return std::nullopt;
-  if (!noted.starts_with(out.name + " ")) return std::nullopt;
-  const auto fields = split(std::string_view(noted).substr(out.name.size() + 1), ' ');
+  DRUMLIN_ASSIGN(const auto noted, read_if_sound(env, path + "/" + kNote));
+  if (!noted || !noted->starts_with(out.name + " ")) return nothing;
+  const auto fields = split(std::string_view(*noted).substr(out.name.size() + 1), ' ');
   out.flushed = parse_unsigned(fields.front()).value_or(0);
-  if (noted != note(out.name, out.flushed)) return std::nullopt;
-  if (!rocksdb::ReadFileToString(&env, path + "/" + out.name, &out.bytes).ok()) return std::nullopt;
-  return out;
+  if (*noted != note(out.name, out.flushed)) return nothing;
+  DRUMLIN_ASSIGN(auto bytes, read_if_sound(env, path + "/" + out.name));
+  if (!bytes) return nothing;
+  out.bytes = std::move(*bytes);
+  return std::optional(std::move(out));
 }
 
 }  // namespace
@@ -69,15 +92,16 @@ rocksdb::Status note_flushed(rocksdb::DB& db, rocksdb::Env& env, const std::stri
 }
 
 bool cut_torn_manifest(rocksdb::Env& env, const std::string& path) {
-  const std::optional<Manifest> manifest = read_manifest(env, path);
-  if (!manifest) return false;
+  const auto read = read_manifest(env, path);
+  if (!read.ok() || !*read) return false;
+  const std::optional<Manifest>& manifest = *read;
   const size_t whole = whole_records(manifest->bytes);
   if (whole == manifest->bytes.size() || whole < manifest->flushed) return false;
   return replace(env, path, kNewManifest, manifest->name, manifest->bytes.substr(0, whole)).ok();
 }
 
-bool manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path) {
-  const std::optional<Manifest> manifest = read_manifest(env, path);
+Result<bool> manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path) {
+  DRUMLIN_ASSIGN(const std::optional<Manifest> manifest, read_manifest(env, path));
   return manifest && whole_records(manifest->bytes) < manifest->flushed;
 }
 

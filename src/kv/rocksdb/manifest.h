@@ -13,6 +13,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/status.h"
+
 namespace drumlin::kv {
 
 // Notes what the store in `path` keeps for good by now. Blocks.
@@ -23,7 +25,8 @@ rocksdb::Status note_flushed(rocksdb::DB& db, rocksdb::Env& env, const std::stri
 bool cut_torn_manifest(rocksdb::Env& env, const std::string& path);
 
 // Whether the MANIFEST ends before the record of the last flush. RocksDB would take that for a torn
-// end, and delete the tables that the missing records name. Blocks.
-bool manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path);
+// end, and delete the tables that the missing records name. kIo if a file that tells is there but
+// cannot be opened, as for lack of permissions or descriptors. Blocks.
+Result<bool> manifest_lacks_a_flush(rocksdb::Env& env, const std::string& path);
 
 }  // namespace drumlin::kv

@@ -523,7 +523,8 @@ Status prepare(rocksdb::Env& env, const std::string& path) {
   if (!has("CURRENT") && table != names.end()) {
     return {Code::kCorrupt, "there is " + *table + ", but no file CURRENT"};
   }
-  if (manifest_lacks_a_flush(env, path)) {
+  DRUMLIN_ASSIGN(const bool lacks_a_flush, manifest_lacks_a_flush(env, path));
+  if (lacks_a_flush) {
     return {Code::kCorrupt, "its MANIFEST is damaged, or shorter than after the last flush"};
   }
   return {};

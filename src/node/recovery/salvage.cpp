@@ -12,6 +12,7 @@
 #include "node/secrets/record.h"
 #include "node/storage.h"
 #include "runtime/read_file.h"
+#include "salvage/access.h"
 #include "salvage/restorer.h"
 
 namespace drumlin::node {
@@ -42,9 +43,12 @@ class Salvage {
       if (!opened.ok()) return opened.status().with_context(other.name);
       directories.push_back(std::move(*opened));
     }
+    DRUMLIN_ASSIGN(drives_, OfflineDrives::open(runtime_, config_));
+    report("checking that all files can be opened");
+    DRUMLIN_TRY(check_skipped_drives());
+    DRUMLIN_TRY(runtime_.offload([&] { return check_access(); }));
     report("reading the metadata of this node");
     DRUMLIN_ASSIGN(salvage::DataDirectory own, open_own(found.block, hooks));
-    DRUMLIN_ASSIGN(drives_, OfflineDrives::open(runtime_, config_));
     own.drives = drives_.disks;
     directories.insert(directories.begin(), std::move(own));
     if (!options_.dry_run) DRUMLIN_TRY(runtime_.offload([&] { return inherit_losses(); }));
@@ -83,6 +87,31 @@ class Salvage {
     if (options_.progress) options_.progress(step);
   }
 
+  // OfflineDrives skips a drive that it cannot open, whatever the cause.
+  Status check_skipped_drives() {
+    std::set<std::string> paths(drives_.missing.begin(), drives_.missing.end());
+    // If the table of drives is lost, none counts as missing.
+    if (drives_.opened.size() < config_.drives.size()) paths.insert_range(config_.drives);
+    for (const std::string& path : paths) {
+      DRUMLIN_ASSIGN(const std::shared_ptr<Drive> drive, runtime_.disk().drive(path));
+      Status mounted;
+      drive->run([&] { mounted = drive->mount().status(); });
+      DRUMLIN_TRY(salvage::obstacle_in(mounted));
+    }
+    return {};
+  }
+
+  // Blocks.
+  Status check_access() {
+    Disk& own = runtime_.disk();
+    DRUMLIN_TRY(salvage::check_access(own.blocking()).with_context(own.root()));
+    for (BlockingDisk* const drive : drives_.disks)
+      DRUMLIN_TRY(salvage::check_access(*drive).with_context("a data drive"));
+    for (const SalvageOptions::Other& other : options_.others)
+      DRUMLIN_TRY(salvage::check_access(*other.disk).with_context(other.name));
+    return {};
+  }
+
   // Opens a data directory read-only, including its current store. Blocks.
   Result<salvage::DataDirectory> open_directory(BlockingDisk& disk, const wal::Superblock& own) {
     const auto file = read_damaged_file(disk, wal::SuperblockStore::kPath);
@@ -119,10 +148,10 @@ class Salvage {
   // node reports them too, and keeps the bodies and fragments whose rows are lost. Blocks.
   Status inherit_losses() {
     for (const SalvageOptions::Other& other : options_.others) {
-      const std::string theirs = salvage::recorded_losses(*other.disk);
+      DRUMLIN_ASSIGN(const std::string theirs, salvage::recorded_losses(*other.disk));
       if (theirs.empty()) continue;
-      if (salvage::recorded_losses(runtime_.disk().blocking()).find(theirs) == std::string::npos)
-        DRUMLIN_TRY(storage_.quarantine->add_losses(theirs));
+      DRUMLIN_ASSIGN(const std::string ours, salvage::recorded_losses(runtime_.disk().blocking()));
+      if (!ours.contains(theirs)) DRUMLIN_TRY(storage_.quarantine->add_losses(theirs));
     }
     return {};
   }
