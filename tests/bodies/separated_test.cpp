@@ -47,6 +47,25 @@ TEST_F(Separated, WhoMayNotWaitIsToldSo) {
   EXPECT_EQ(get("b1"), noise(600, 1));
 }
 
+TEST_F(Separated, AWriteThatMayNotWaitTouchesNoFile) {
+  ASSERT_TRUE(put("b1", noise(600, 1)).ok());
+  const auto size_of_file = [this] { return disk.files.begin()->second->size(); };
+  const size_t before = size_of_file();
+  ASSERT_TRUE(put("b2", noise(600, 2), Access::kNonBlocking).ok());
+  ASSERT_TRUE(put("b3", noise(600, 3), Access::kNonBlocking).ok());
+  EXPECT_EQ(size_of_file(), before);
+  EXPECT_EQ(kv->get("b3").value(), noise(600, 3));
+  const uint64_t buffered = kv->upkeep().buffered_bytes();
+  ASSERT_TRUE(kv->upkeep().write_back().ok());
+  EXPECT_EQ(size_of_file(), before + buffered);
+  EXPECT_EQ(kv->upkeep().buffered_bytes(), 0U);
+  ASSERT_TRUE(put("b4", noise(600, 4), Access::kNonBlocking).ok());
+  ASSERT_TRUE(segments->sync().ok());
+  open();
+  for (const uint64_t n : {1U, 2U, 3U, 4U})
+    EXPECT_EQ(get("b" + std::to_string(n)), noise(600, n));
+}
+
 // Not taken for damage: whoever may wait reads it.
 TEST_F(Separated, ABodyOfWhichOnlyTheFirstPieceIsCached) {
   kv.reset();

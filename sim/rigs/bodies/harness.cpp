@@ -76,7 +76,13 @@ void BodyHarness::flush() {
   }
 }
 
+bool BodyHarness::write_back() {
+  const Status written = job([&] { return node_.kv().upkeep().write_back(); });
+  return !(full_ && written.is(Code::kNoSpace)) && succeeded(written, "to write back");
+}
+
 void BodyHarness::flush_ahead() {
+  if (!write_back()) return;
   const auto ahead = [&] { return node_.kv().upkeep().flush_ahead(); };
   if (!succeeded(job(ahead), "to flush ahead")) check_failed();
 }
@@ -96,8 +102,11 @@ void BodyHarness::check_failed() {
 void BodyHarness::tidy(uint32_t steps) {
   kv::Upkeep& upkeep = node_.kv().upkeep();
   for (; steps > 0 && node_.lives() && upkeep.untidy(full_); --steps) {
+    // A node tidies a full disk only if it has room for a flush, which writes the buffer.
+    if (full_ && !write_back()) return;
     const Status done = job([&] { return upkeep.tidy(); });
-    if (full_ && done.is(Code::kNoSpace)) {
+    // Values that were buffered meanwhile may have failed its flush, and that halts a node.
+    if (full_ && done.is(Code::kNoSpace) && upkeep.buffered_bytes() == 0) {
       say("no room to tidy");
       return;
     }

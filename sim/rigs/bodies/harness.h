@@ -119,6 +119,7 @@ class BodyHarness {
     return done;
   }
 
+  bool write_back();  // false: values are still buffered
   void check_failed();
   void start();
   bool verify();

@@ -6,8 +6,7 @@
 namespace drumlin::sim {
 
 Status BodyHarness::disk_call(const IoCall& call) {
-  // Appends and truncations only touch the page cache.
-  if (at_once_ && call.kind != IoKind::kWrite && call.kind != IoKind::kTruncate) {
+  if (at_once_) {
     throw InvariantViolation("a call that may not wait does " + std::string(io_name(call.kind)) +
                              " of " + std::string(call.path));
   }
@@ -16,8 +15,10 @@ Status BodyHarness::disk_call(const IoCall& call) {
   for (Armed& one : armed_) {
     if (reads && in_job_ && one.in == Armed::kAtRead) one.in = 0;
   }
-  run_concurrent_commands(reads || syncs || call.kind == IoKind::kList,
-                          reads || call.kind == IoKind::kWrite);
+  // A flush waits for a write of buffered values.
+  const bool appends = call.kind == IoKind::kWrite && in_job_ && !armed_.empty() &&
+                       node_.kv().upkeep().buffered_bytes() == 0;
+  run_concurrent_commands(reads || syncs || call.kind == IoKind::kList, reads || appends);
   const bool fails = (reads && injected(Calls::kRead)) || (syncs && injected(Calls::kSync)) ||
                      (call.kind == IoKind::kWrite && injected(Calls::kWrite));
   if (reads) {

@@ -130,6 +130,7 @@ void BodyHarness::check_files() {
 
 // Without bodies no file may remain, even if the disk accepts no more writes.
 void BodyHarness::check_nothing_left() {
+  (void)write_back();
   fill_disk(0);
   compact_all(1);
   if (node_.options().engine == "file") {  // it looks for leftovers at start

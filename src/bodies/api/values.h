@@ -98,6 +98,9 @@ class Values {
   }
   // The same for rows that were written before, and now go to the kv's log.
   virtual Status log_rows(const kv::Batch& batch, kv::Kv& rows) { return rows.write_logged(batch); }
+  // See kv::Upkeep. An engine must not write to a file in a call with kNonBlocking.
+  virtual uint64_t buffered_bytes() const { return 0; }
+  virtual Status write_back() { return {}; }
   // Makes all appended values durable. After a failure every append() and sync() fails with the
   // same error.
   virtual Status sync() = 0;

@@ -11,6 +11,7 @@
 
 #include "base/concurrency/flag_lock.h"
 #include "bodies/log/format.h"
+#include "bodies/log/write_buffer.h"
 #include "kv/api/kv.h"
 #include "runtime/disk.h"
 
@@ -23,6 +24,7 @@ struct SegmentFile {
   std::atomic<uint64_t> bytes = 0;   // size, including appended bytes
   std::atomic<uint64_t> synced = 0;  // how many of these are durable
   std::atomic<bool> grows = false;   // more bytes may be appended
+  WriteBuffer buffer;                // those of `bytes` that the file does not have yet
   bool unsynced() const { return !of_log && synced != bytes; }
 
  private:

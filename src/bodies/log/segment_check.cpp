@@ -20,6 +20,7 @@ Status SegmentCheck::find_suspects(Values::Rows& rows) {
       rows.alone([&](kv::Kv& kv) { return summaries_.prepare(kv, kv::Access::kBlocking); }));
   // Before the listing, so that an intact file that grows is never shorter than expected.
   const std::vector<Summaries::ExpectedFile> all = summaries_.expected_files();
+  DRUMLIN_TRY(segments_.write_back());
   DRUMLIN_ASSIGN(const auto listed, segments_.list());
   std::set<uint32_t> differing;
   bool may_grow = false;

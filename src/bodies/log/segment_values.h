@@ -44,6 +44,8 @@ class SegmentValues final : public Values {
   Status log_rows(const kv::Batch& batch, kv::Kv& rows) override {
     return summaries_.log(batch, rows);
   }
+  uint64_t buffered_bytes() const override { return segments_->buffered_bytes(); }
+  Status write_back() override { return segments_->write_back(); }
   Status sync() override { return segments_->sync(); }
   std::shared_ptr<const Reader> reader(const std::function<void()>& meanwhile) const override;
   bool untidy(bool tight) const override { return cleaner_.untidy(tight); }

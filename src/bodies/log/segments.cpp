@@ -23,6 +23,8 @@ constexpr uint64_t kNumbersPerBoot = 1024;
 constexpr uint64_t kMaxSkippedBoots = 1 << 14;
 // Copying more than this would block the reactor too long; this much takes 100 us.
 constexpr size_t kMostAtOnce = 256 * 1024;
+// Beyond this, appends wait for the disk in a job.
+constexpr size_t kMaxBufferedBytes = 4 << 20;
 
 std::optional<uint32_t> parse_name(std::string_view name) {
   if (name.size() < kDigits) return std::nullopt;
@@ -182,8 +184,10 @@ Status Segments::append(std::span<const Value> values, kv::Access access,
   for (const Value& value : values)
     bytes += record_bytes(value.key.size(), value.data->size());
   if (!may_wait && bytes > kMostAtOnce) return later("so many bytes are a job's work");
+  if (!may_wait && buffered_ + bytes > kMaxBufferedBytes) return later("the buffer is full");
   const FlagLock lock(appending_, may_wait);
   if (!lock.had()) return later("another thread appends");
+  if (may_wait && last_ != nullptr) DRUMLIN_TRY(write_back(last_));
   if (last_ == nullptr || last_->bytes >= options_.segment_bytes) {
     if (!may_wait) return later("a new segment is due");
     end_file();
@@ -203,14 +207,36 @@ Status Segments::append(std::span<const Value> values, kv::Access access,
     places.push_back(record.place);
     at += record_bytes(value.key.size(), value.data->size());
   }
-  const Status written = last_file_->write_pieces(base, pieces);
-  if (!written.ok()) {
+  if (!may_wait) {
+    buffered_ += bytes;
+    last_->buffer.append(base, pieces);
+  } else if (Status written = last_file_->write_pieces(base, pieces); !written.ok()) {
     // The disk may be full, and a part of it written. If this fails, too, the next append takes its place.
     last_file_->truncate(base).ignore();
     return written;
   }
   last_->bytes = base + bytes;
   written_ += bytes;
+  return {};
+}
+
+// A file with buffered bytes is not synced, so it is still open for writing.
+Status Segments::write_back(const std::shared_ptr<SegmentFile>& file) {
+  if (file->buffer.empty()) return {};
+  DRUMLIN_ASSIGN(const auto open, open_.get(file, kv::Access::kBlocking));
+  return file->buffer.write_to(*open, buffered_);
+}
+
+Status Segments::write_back() {
+  std::vector<std::shared_ptr<SegmentFile>> unsynced;
+  {
+    const FlagLock lock(changing_);
+    for (const uint32_t number : to_sync_) {
+      if (auto file = files_->find(number)) unsynced.push_back(std::move(file));
+    }
+  }
+  for (const std::shared_ptr<SegmentFile>& file : unsynced)
+    DRUMLIN_TRY(write_back(file));
   return {};
 }
 
@@ -296,10 +322,15 @@ Status Segments::sync() {
   DRUMLIN_TRY(failed());
   for (const std::shared_ptr<SegmentFile>& file : files_to_sync()) {
     const uint64_t written = file->bytes;
-    if (!file->grows && !file->unsynced()) open_.close_written(*file);
+    if (!file->grows && !file->unsynced()) {
+      open_.close_written(*file);
+      file->buffer.shrink();
+    }
     if (!file->unsynced()) continue;
     DRUMLIN_ASSIGN(const auto open, open_.get(file, kv::Access::kBlocking));
-    const Status done = open->sync();
+    Status done = write_back(file);
+    if (done.is(Code::kNoSpace)) return done;  // nothing was synced, so it may be tried again
+    if (done.ok()) done = open->sync();
     if (!done.ok()) {
       failure_ = done.with_context("cannot sync " + file->path);
       failed_ = true;
@@ -323,14 +354,17 @@ Result<kv::Copied> Segments::read_into(const Files& files, const Place& place, k
   if (segment == nullptr) return Status(Code::kNotFound, where(place) + ": the file is missing");
   DRUMLIN_ASSIGN(const auto file, open_.get(segment, access));
   const std::span<char> data = into.subspan(place.head.copy(into.data(), into.size()));
-  if (access == kv::Access::kNonBlocking) {
+  const bool is_buffered = segment->buffer.read(place.offset, data);
+  if (is_buffered) {
+    // The file does not have the bytes yet.
+  } else if (access == kv::Access::kNonBlocking) {
     if (!file->read_cached(place.offset, data)) return later("not in the page cache");
   } else if (const Status read = read_whole(*file, place.offset, data); !read.ok()) {
     return read.with_context(where(place));
   }
   if (crc32c({into.data(), into.size()}) != place.crc)
     return Status(Code::kCorrupt, where(place) + ": checksum of a value");
-  if (access == kv::Access::kBlocking) return kv::Copied{into.size(), place.crc};
+  if (is_buffered || access == kv::Access::kBlocking) return kv::Copied{into.size(), place.crc};
   return kv::Copied{into.size(), place.crc, {file, place.offset}, data.size()};
 }
 
@@ -369,6 +403,7 @@ Status Segments::remove(std::span<const uint32_t> numbers) {
   for (const uint32_t number : numbers) {
     const std::shared_ptr<SegmentFile> file = known->find(number);
     if (file == nullptr) continue;
+    DRUMLIN_TRY(write_back(file));
     DRUMLIN_TRY(open_.remove(file));
     set_file(number, nullptr);
   }

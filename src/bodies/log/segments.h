@@ -59,8 +59,12 @@ class Segments {
   void continue_after(uint32_t highest, uint64_t boot);
   uint64_t boot() const { return options_.boot; }
 
-  // Appends the values in order; together at most 2 GiB.
+  // Appends the values in order; together at most 2 GiB. With kNonBlocking they only go into a
+  // buffer, from which they can be read at once.
   Status append(std::span<const Value> values, kv::Access access, std::vector<Place>& places);
+  uint64_t buffered_bytes() const { return buffered_; }
+  // Writes the buffered values to their files. After an error they stay in memory.
+  Status write_back();
   Status sync();
   // Links the log file that has these bytes as a segment, durably, and returns its number.
   // Nothing: the bytes must be appended instead, because the link has failed, or because newer
@@ -121,6 +125,7 @@ class Segments {
   Status find();
   std::shared_ptr<SegmentFile> file_for(uint32_t number, const DirEntry& entry) const;
   Status check_version(const SegmentFile& file);
+  Status write_back(const std::shared_ptr<SegmentFile>& file);
   Status begin_file();
   void end_file();
   Result<std::shared_ptr<SegmentFile>> link(std::string_view path);
@@ -147,6 +152,7 @@ class Segments {
   std::atomic<uint32_t> newest_old_ = 0;
   std::atomic<uint32_t> newest_ = 0;
   std::atomic<uint64_t> written_ = 0;
+  std::atomic<uint64_t> buffered_ = 0;
   std::atomic<uint64_t> links_ = 0;
   LockFlag syncing_;
   std::atomic<bool> failed_ = false;  // once true, the failure does not change:

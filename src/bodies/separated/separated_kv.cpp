@@ -14,6 +14,9 @@ namespace {
 
 using kv::Access;
 
+// Enough to pay for a job, and little enough to stay in the processor's cache.
+constexpr uint64_t kWriteBackBytes = 256 << 10;
+
 // The end of a cursor that must not show the engine's own rows.
 std::string_view before_own_keys(std::string_view upper) {
   return upper.empty() ? Values::kOwnKeys : std::min(upper, Values::kOwnKeys);
@@ -161,10 +164,20 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
 
  private:
   // kv::Upkeep
-  bool write_back_due() const override { return below_->upkeep().write_back_due(); }
-  Status write_back() override { return below_->upkeep().write_back(); }
+  bool write_back_due() const override {
+    return buffered_bytes() >= kWriteBackBytes || below_->upkeep().write_back_due();
+  }
+  uint64_t buffered_bytes() const override { return values_->buffered_bytes(); }
+  Status write_back() override {
+    if (below_->upkeep().write_back_due()) DRUMLIN_TRY(below_->upkeep().write_back());
+    return values_->write_back();
+  }
   Status flush_ahead() override { return values_->sync(); }
-  Room room_needed() const override { return below_->upkeep().room_needed(); }
+  Room room_needed() const override {
+    Room room = below_->upkeep().room_needed();
+    room.flush_bytes += buffered_bytes();
+    return room;
+  }
   bool untidy(bool tight) const override {
     tight_ = tight;
     return values_->untidy(tight) || below_->upkeep().untidy(tight);

@@ -29,10 +29,12 @@ class Upkeep {
 
   // --- Writes
 
-  // Whether write_back() has work. Cheap and thread-safe.
+  // Whether write_back() should be called now. Cheap and thread-safe, like the next.
   virtual bool write_back_due() const { return false; }
+  // Of values that only the memory has, until write_back() or a flush.
+  virtual uint64_t buffered_bytes() const { return 0; }
   // Does work that non-blocking writes have deferred, and that a later one would otherwise do.
-  // Blocks: only in an offload job.
+  // Blocks: only in an offload job. After kNoSpace it may be called again.
   virtual Status write_back() { return {}; }
 
   // --- Space

@@ -48,10 +48,18 @@ bool Compaction::ahead_due() const {
          services_.options.kv_flush_wal_bytes / kPieces;
 }
 
+// A few bytes are written after a tick, so that the files soon show what is stored.
+bool Compaction::write_back_due() const {
+  const kv::Upkeep& upkeep = services_.kv.upkeep();
+  return upkeep.write_back_due() ||
+         (upkeep.buffered_bytes() > 0 &&
+          services_.runtime.clock().now() - written_back_at_ >= services_.options.tick);
+}
+
 void Compaction::look() {
   if (due() || ahead_due()) wanted_.notify_one();
   if (may_tidy()) tidying_wanted_.notify_one();
-  if (services_.kv.upkeep().write_back_due()) write_back_wanted_.notify_one();
+  if (write_back_due()) write_back_wanted_.notify_one();
 }
 
 void Compaction::press() {
@@ -143,7 +151,9 @@ void Compaction::run_tidying(Cancellation& stop) {
 void Compaction::run_write_back(Cancellation& stop) {
   while (write_back_wanted_.wait(kNever, &stop) != Wake::kCancelled) {
     Status done = services_.runtime.offload([&] { return services_.kv.upkeep().write_back(); });
-    if (!done.ok() && !can_go_on(services_, done)) kv_is_broken(services_, done);
+    written_back_at_ = services_.runtime.clock().now();
+    if (done.ok() || done.is(Code::kNoSpace)) continue;
+    if (!can_go_on(services_, done)) kv_is_broken(services_, done);
   }
 }
 

@@ -50,6 +50,7 @@ class Compaction {
  private:
   bool due() const;
   bool ahead_due() const;
+  bool write_back_due() const;
   void flush_ahead();
   bool tight() const { return space_.level() != Space::Level::kPlenty; }
   void flush_and_cut(const Cancellation& stop);
@@ -70,6 +71,7 @@ class Compaction {
   uint64_t flushed_at_bytes_ = 0;  // 0, so that a log that is long at the start causes a flush
   uint64_t ahead_at_bytes_ = 0;
   Instant flushed_at_{};
+  Instant written_back_at_{};
   std::set<GroupId> to_drop_;
   bool pressed_ = false;
   bool flushing_ = false;  // until the log is cut
