@@ -203,24 +203,36 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
   }
   if (!lock_waits_.free()) hurry();
   DRUMLIN_TRY(lock_waits_.await_writers(request.query, deadline));
-  if (request.applied != LogIndex() && request.applied >= applied()) {
+  // A follower does not measure the instant, so it could not give expiries their exact dates.
+  if (request.applied != LogIndex() && request.applied >= applied() && !is_instant_ahead()) {
     if (state != life_.states_discarded()) return not_leader({});
     QueryReply confirmation;
     confirmation.confirmed = applied();
     return confirmation;
   }
-  auto reply = applier_->query(request, deadline);
+  auto reply = answer(request, deadline);
   if (reply.is(Code::kCorrupt) && !life_.alone() && loop_.bodies() != nullptr) {
     // Other replicas may have an intact copy of the damaged body.
     (void)loop_.bodies()->restore_damaged(deadline);
     if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
-    reply = applier_->query(request, deadline);
+    reply = answer(request, deadline);
     if (reply.is(Code::kCorrupt)) reply = Status(Code::kUnavailable, reply.status().message());
   }
   // The answer came from a wrong state.
   if (state != life_.states_discarded()) return not_leader({});
   if (reply.ok() && services_.watch != nullptr) services_.watch->read_served(id_, index, applied());
   return reply;
+}
+
+bool Group::is_instant_ahead() const {
+  return applier_->level() >= shard::kTimeBounds && applier_->time().ahead() > Duration(0);
+}
+
+Result<QueryReply> Group::answer(const QueryRequest& request, Instant deadline) {
+  if (!is_instant_ahead()) return applier_->query(request, deadline);
+  QueryRequest timed = request;
+  timed.query = shard::with_max_ahead(request.query, entry_clock_.ahead());
+  return applier_->query(timed, deadline);
 }
 
 // The leader has passed the read barrier, and waited for the transactions that write these keys.
@@ -236,7 +248,7 @@ Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant d
 // may be late.
 Result<QueryReply> Group::query_feed(const QueryRequest& request, Instant deadline) {
   const uint64_t state = life_.states_discarded();
-  auto reply = applier_->query(request, deadline);
+  auto reply = answer(request, deadline);
   return state == life_.states_discarded() ? std::move(reply) : not_leader({});
 }
 

@@ -124,6 +124,8 @@ class Group {
   void hurry();
   Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_confirmed(const QueryRequest& request, Instant deadline);
+  bool is_instant_ahead() const;
+  Result<QueryReply> answer(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();
   void count_uncommitted();

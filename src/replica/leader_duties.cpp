@@ -125,9 +125,12 @@ shard::EntryTime EntryClock::now() {
   if (shard_.applier.level() >= shard::kTimeBounds) {
     applied = shard_.applier.time();
     const auto [earliest, latest] = range(time.time);
+    // A standby takes its instant back (LogTime::pass_at_standby), and measures anew afterwards.
+    const bool standby = shard_.applier.site().role == shard::SiteRole::kStandby;
+    if (standby) term_ = Term();
     // After a step back, `latest` is the counted time. Without it, an idle shard would begin new
     // lives at the time of its last entry.
-    const WallTime instant = measure(latest > time.time ? latest : earliest);
+    const WallTime instant = standby ? earliest : measure(latest > time.time ? latest : earliest);
     if (earliest != out.stamp || instant - out.stamp > kUsualSkew) out.doubt = {earliest, instant};
   }
   if (shard_.services.watch != nullptr && shard_.loop.clocks() != nullptr)
@@ -138,6 +141,12 @@ shard::EntryTime EntryClock::now() {
 WallTime EntryClock::instant() {
   const WallTime next = shard_.applier.level() >= shard::kTimeBounds ? now().instant() : earliest();
   return std::max(next, shard_.applier.time().instant);
+}
+
+Duration EntryClock::ahead() {
+  const bool leads = shard_.core.role() == raft::Role::kLeader;
+  const WallTime reached = leads ? instant() : shard_.applier.time().instant;
+  return std::max(reached - cluster_time().time, Duration(0));
 }
 
 bool Expirer::is_due(Duration late_by) const {

@@ -82,6 +82,8 @@ class EntryClock final : public LeaderDuty {
   shard::EntryTime now();
   // What the instant of an entry would be now, or less at a level whose entries cannot say so.
   WallTime instant();
+  // How far the instant is ahead of the clocks now. A follower may call it too, and gets less.
+  Duration ahead();
   WallTime earliest() const { return range(cluster_time().time).earliest; }
 
  private:

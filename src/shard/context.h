@@ -76,8 +76,12 @@ class Context {
   WallTime latest_instant() const {
     return entry_time ? std::max(state.time.instant, entry_time->stamp) : state.time.instant;
   }
-  // As LogTime::ahead(). Older levels take a date for an instant.
-  Duration ahead() const { return entry_time ? state.time.ahead() : Duration(0); }
+  // What turns a sender's date into an instant. The shard's date follows a step back late, perhaps
+  // later than the shard that the sender has read. Older levels take a date for an instant.
+  Duration ahead() const {
+    if (!entry_time) return {};
+    return entry_time->has_doubt() ? latest_instant() - entry_time->stamp : state.time.ahead();
+  }
 
   // `what`: for the message of kCorrupt and kUnsupported.
   template <typename T>
@@ -113,8 +117,9 @@ class Context {
   std::vector<PreparedAt> participants;  // of that transaction, if it commits
   // Versions whose shared parts have become their own: see move_unshared_parts().
   std::vector<SharedBody::Waiting> unshared;
-  uint32_t events = 0;  // that the entry has written so far
-  Duration late{};      // from the date of that transaction to this entry's
+  uint32_t events = 0;   // that the entry has written so far
+  Duration late{};       // from the date of that transaction to this entry's
+  Duration was_ahead{};  // ahead() when that transaction was prepared
 
  private:
   BucketRows& buckets_;

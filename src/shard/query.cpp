@@ -16,6 +16,7 @@ void fields(A& a, GetObject& v) {
   a.required(128, "version", v.id, kConfiguration);
   a.required(129, "held body", v.held, kCapture);
   a.required(130, "source id", v.source_id, kImports);
+  a.added(1, v.max_ahead, kTimeBounds);
 }
 template <typename A>
 void fields(A& a, ListPartition::Versions& v) {
@@ -82,6 +83,7 @@ template <typename A>
 void fields(A& a, GetObjects& v) {
   a(v.bucket, v.incarnation, v.epoch, v.keys);
   a.required(128, "locked", v.locked, kKeyPrimitives);
+  a.added(1, v.max_ahead, kTimeBounds);
 }
 template <typename A>
 void fields(A& a, GetObjectsReply::Item& v) {
@@ -300,6 +302,15 @@ std::optional<Duration> pause_in(std::string_view query) {
   const auto get = query_as<GetPosition>(query);
   if (!get || !get->pause_ms) return std::nullopt;
   return std::chrono::milliseconds(*get->pause_ms);
+}
+
+std::string with_max_ahead(std::string_view query, Duration ahead) {
+  Result<Query> decoded = decode_query(query);
+  if (!decoded.ok()) return std::string(query);  // the shard reports the error
+  decoded->visit([&](auto& asked) {
+    if constexpr (requires { asked.max_ahead; }) asked.max_ahead = ahead;
+  });
+  return encode_query(*decoded);
 }
 
 bool is_for_several(std::string_view query) {

@@ -29,6 +29,7 @@ struct GetObject {
       {};  // if this body is held (shard/backups/types.h), the answer is about it
   // If set, the answer has only `named`: the version with this ObjectRecord::source_id, if any.
   std::string source_id = {};
+  std::optional<Duration> max_ahead = {};  // see with_max_ahead()
 };
 struct GetObjectReply {
   Code code = Code::kOk;  // kAborted with kStaleBucket
@@ -167,7 +168,8 @@ struct GetObjects {
   uint64_t incarnation = 0;
   uint64_t epoch = 0;
   std::vector<std::string> keys;
-  bool locked = false;  // as in ListPartition
+  bool locked = false;                     // as in ListPartition
+  std::optional<Duration> max_ahead = {};  // see with_max_ahead()
 };
 struct GetObjectsReply {
   struct Item {
@@ -226,6 +228,10 @@ Result<std::string> reply_for_level(uint32_t level, std::string_view query, std:
 // The object that an answer to GetObject describes. kCorrupt if the bytes are no such answer.
 Result<std::optional<ObjectRecord>> object_in_reply(std::string_view reply);
 bool is_for_several(std::string_view query);  // GetObjects
+// An answer turns an expiry into a date by LogTime::ahead(), which is that of the last entry. If
+// the clocks were corrected since, the date would be too early. So the replica that answers adds
+// to the query how far the instant is ahead now. Queries without expiries stay as they are.
+std::string with_max_ahead(std::string_view query, Duration ahead);
 // The node that wants to be told of the next event: ReadFeed::tell.
 std::optional<uint64_t> node_to_tell(std::string_view query);
 // GetPosition::pause_ms.

@@ -54,6 +54,17 @@ bool obeys_locks(const Payload& payload, uint32_t level) {
          !(holds_alternative<SetLock>(payload) || holds_alternative<SetAcl>(payload));
 }
 
+void pass_time(State& state, const EntryTime& time, bool corrects) {
+  if (state.level >= kTimeBounds && state.site.role == SiteRole::kStandby) {
+    state.time.pass_at_standby(time, corrects);
+    return;
+  }
+  const LogTime before = state.time;
+  state.level >= kTimeBounds ? state.time.pass(time, corrects)
+                             : state.time.pass_at_older_level(time.stamp, corrects);
+  check_time(before, state.time, corrects);
+}
+
 }  // namespace
 
 Result<State> Shard::read_state(const kv::View& view) const {
@@ -119,9 +130,7 @@ Result<Applied> Shard::apply(const kv::View& view, kv::Batch& batch, LogIndex in
     } else {
       const bool corrects = holds_alternative<CorrectTime>(command.payload);
       const EntryTime time{command.log_time, command.doubt};
-      state_.level >= kTimeBounds ? staged_.time.pass(time, corrects)
-                                  : staged_.time.pass_at_older_level(time.stamp, corrects);
-      check_time(state_.time, staged_.time, corrects);
+      pass_time(staged_, time, corrects);
       uint64_t base = state_.era.base;
       if (has_eras && term != state_.dated) {
         staged_.dated = term;

@@ -11,7 +11,8 @@
 //
 // Invariants. Those of every entry are checked in invariants/entry.h, the others where they are
 // established.
-//   counters    The index, the version and LogTime::instant only rise, and so does the level.
+//   counters    The index, the version and the level only rise. So does LogTime::instant, except
+//               at a standby.
 //   staging     Memory changes only by commit_applied(), once after each successful apply().
 //   memory      Memory is what load() would read from the rows: see compare_with_rows().
 //   locks       A key is held by one exclusive claim or by any number of shared ones. Only the

@@ -125,6 +125,29 @@ TEST_F(EntryClockTest, ANewLeaderOfAnIdleShardDoesNotBeginAtItsLastEntry) {
   EXPECT_EQ(EntryClock(led_shard()).now().instant(), begin + 720h);
 }
 
+TEST_F(EntryClockTest, TheInstantIsNoLongerAheadOnceTheClockIsCorrected) {
+  (void)after(1s, -10min);
+  EXPECT_EQ(clock.ahead(), 10min);
+  world.clock().wall_ahead = 0s;
+  EXPECT_EQ(clock.ahead(), 0s);
+}
+
+TEST_F(EntryClockTest, AStandbyForgetsWhatItHasMeasured) {
+  (void)after(1s, -10min);
+  ASSERT_TRUE(after(1h, -10min).has_doubt());
+  uint64_t revision = 0;
+  for (const auto role : {shard::SiteRole::kStandby, shard::SiteRole::kPrimary}) {
+    const shard::EntryTime now = clock.now();
+    auto command = shard::command_of(shard::SetSite{++revision, role, 1, 1}, {}, now.stamp);
+    command.doubt = now.doubt;
+    const raft::Entry entry{Term(1), applier->applied() + 1, raft::EntryKind::kCommand,
+                            Blob(shard::encode(command))};
+    std::string reply;
+    ASSERT_TRUE(applier->try_apply(entry, reply).ok());
+  }
+  EXPECT_FALSE(after(1s, -10min).has_doubt());
+}
+
 TEST_F(EntryClockTest, AgesIgnoreAJumpForward) {
   const shard::EntryTime entry = after(4s, 24h);
   EXPECT_EQ(entry.stamp, begin + 4s + 24h);

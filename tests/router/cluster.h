@@ -160,6 +160,7 @@ class Cluster {
   bool hints = true;  // not-leaders name the leader
   NodeId false_hint;  // if set: they name this one
   std::function<void(uint32_t shard, const shard::Command&)> before_apply;
+  std::function<void(const shard::Query&)> before_query;
 
   // --- what happened ---
   uint64_t proposals = 0;  // that reached a leader, refused or not
@@ -251,6 +252,7 @@ class Cluster {
     DRUMLIN_TRY(leads(node, request.shard));
     const auto refused = refuse_queries.find(request.shard);
     if (refused != refuse_queries.end()) return refused->second;
+    if (before_query) before_query(shard::decode_query(request.query).value());
     DRUMLIN_ASSIGN(const auto reply, appliers[request.shard]->query(request, kNever));
     return replica::encode(reply);
   }

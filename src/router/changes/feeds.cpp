@@ -28,6 +28,8 @@ constexpr Duration kUnused = 30s;       // after which a tail ends
 constexpr Duration kShortWait = 50ms;   // of a reader, for a tail that has not begun
 // Longer than an election or a restart. Then a reader gets an error, and can try another node.
 constexpr Duration kUnreachable = 10s;
+constexpr Duration kDateSlack = 1min;   // for rounding, and for the differences between clocks
+constexpr Duration kRenewalPause = 2s;  // while a partition does not record in spite of renewals
 constexpr size_t kPartitionsAtOnce = 16;
 // A reader looks for the rest of a transaction in kMinFurther more changes of a partition, and in
 // twice as many each round. After kMaxRoundsFurther rounds, or with kMaxHeld changes in memory, it
@@ -157,10 +159,14 @@ Result<std::vector<shard::ReadFeedReply>> Feeds::ask_all(const shard::BucketReco
 
 // The bucket's record, once its partitions record changes for long enough.
 Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, Instant deadline) {
-  const auto lasts = [this](const shard::BucketRecord& record) {
+  const auto left = [this](const shard::BucketRecord& record) {
     const WallTime until = shard::feed_until(record.setting(shard::kFeedItem));
-    return until - local_.cluster_time(runtime_.clock()) >= age_;
+    return until - local_.cluster_time(runtime_.clock());
   };
+  const auto lasts = [&](const shard::BucketRecord& record) { return left(record) >= age_; };
+  // No renewal reaches this far, so the date has been set back. The partitions count elapsed time,
+  // and would stop long before the date.
+  if (left(bucket) > age_ + age_ / 2 + kDateSlack) renew_again(bucket, age_ / 4, deadline);
   if (lasts(bucket)) return bucket;
   if (!renewal_.lock(deadline).ok())
     return Status(Code::kUnavailable, "another request still begins the recording of changes");
@@ -182,10 +188,34 @@ Result<shard::BucketRecord> Feeds::recorded(const shard::BucketRecord& bucket, I
   return renewed;
 }
 
+// Has the partitions count anew from the present date, although the record seems to last. Does
+// nothing if this node has tried it within `pause`. If it fails, a later reader tries again.
+void Feeds::renew_again(const shard::BucketRecord& bucket, Duration pause, Instant deadline) {
+  const Instant now = runtime_.clock().now();
+  const auto last = renewed_again_.find(bucket.incarnation);
+  if (last != renewed_again_.end() && now - last->second < pause) return;
+  std::erase_if(renewed_again_, [&](const auto& each) { return now - each.second > age_; });
+  renewed_again_[bucket.incarnation] = now;
+  // Only a new value reaches the partitions. A lower one could end the feed, if this node's date is
+  // the wrong one.
+  const WallTime until = std::max(shard::feed_until(bucket.setting(shard::kFeedItem)) + 1s,
+                                  local_.cluster_time(runtime_.clock()) + age_ + age_ / 4);
+  const auto is_same = [&](const shard::BucketRecord& record) {
+    return record.incarnation == bucket.incarnation ? Status() : Status(Code::kAborted);
+  };
+  const store::Configure item{bucket.name, std::string(shard::kFeedItem),
+                              shard::feed_setting(until)};
+  buckets_.set(item, deadline, is_same).status().ignore();
+}
+
 Result<store::Changes> Feeds::begin_now(const shard::BucketRecord& bucket, Instant deadline) {
   DRUMLIN_ASSIGN(auto replies, ask_all(bucket, deadline));
   if (!std::ranges::all_of(replies, &shard::ReadFeedReply::records)) {
     DRUMLIN_TRY(buckets_.complete_change(bucket, deadline));
+    DRUMLIN_ASSIGN(replies, ask_all(bucket, deadline));
+  }
+  if (!std::ranges::all_of(replies, &shard::ReadFeedReply::records)) {
+    renew_again(bucket, kRenewalPause, deadline);
     DRUMLIN_ASSIGN(replies, ask_all(bucket, deadline));
   }
   store::Changes out;

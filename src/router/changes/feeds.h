@@ -7,7 +7,9 @@
 // the partitions, so it misses nothing.
 //
 // Partitions record changes until a date in the bucket's configuration. The date is extended while
-// a client follows, early enough that clients can stay away for `age`.
+// a client follows, early enough that clients can stay away for `age`. A partition turns
+// the date into an instant (shard/time/log_time.h), so it is also extended after the clocks have
+// gone back, and whenever a partition has stopped recording.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +48,7 @@ class Feeds {
   struct Reading;
 
   Result<shard::BucketRecord> recorded(const shard::BucketRecord& bucket, Instant deadline);
+  void renew_again(const shard::BucketRecord& bucket, Duration pause, Instant deadline);
   bool will_reach(uint32_t shard, uint32_t level) const;
   bool has_old_node() const;
   void set_marks(feed::Position& position, std::span<const feed::PartitionChanges> fetched) const;
@@ -66,8 +69,9 @@ class Feeds {
   replica::LocalReplicas& local_;
   Buckets& buckets_;
   const Duration age_;
-  std::map<uint64_t, TailPtr> tails_;  // by the bucket's incarnation
-  std::vector<uint64_t> news_;         // count of notifications, by shard
+  std::map<uint64_t, TailPtr> tails_;          // by the bucket's incarnation
+  std::vector<uint64_t> news_;                 // count of notifications, by shard
+  std::map<uint64_t, Instant> renewed_again_;  // when, by the bucket's incarnation
   WaitQueue heard_;
   Mutex renewal_;
   Cancellation stopping_;

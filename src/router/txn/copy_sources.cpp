@@ -7,6 +7,7 @@
 #include "base/hash/digest.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
+#include "shard/time/log_time.h"
 
 namespace drumlin::router {
 namespace {
@@ -62,6 +63,10 @@ void set_date(Operation& to, WallTime date, WallTime expires) {
   to.attributes.ttl_ms = static_cast<uint64_t>(std::max<int64_t>(1, to_ms(expires - date)));
 }
 
+bool keeps_expiry(const Operation& op) {
+  return op.modified && op.attributes.ttl_ms != 0;
+}
+
 }  // namespace
 
 void CopySources::forget() {
@@ -71,15 +76,28 @@ void CopySources::forget() {
   source_checks_ = {};
 }
 
-Result<std::vector<Operation>> CopySources::complete(std::vector<Operation> operations) {
+Result<std::vector<Operation>> CopySources::complete(const std::vector<Operation>& operations) {
   adds_versions_ = adds_versions_ || source_checks_.met_kept_version();
-  forget();
-  const size_t asked = operations.size();
-  for (size_t i = 0; i < asked; ++i) {
-    if (operations[i].from) DRUMLIN_TRY(copy(operations, i));
-    if (operations[i].kind == Kind::kDescribe) DRUMLIN_TRY(describe(operations, i));
+  for (int round = 0; round < kReadRounds; ++round) {
+    forget();
+    std::vector<Operation> all = operations;
+    DRUMLIN_ASSIGN(const WallTime before, date_at_start());
+    for (size_t i = 0; i < operations.size(); ++i) {
+      if (all[i].from) DRUMLIN_TRY(copy(all, i));
+      if (all[i].kind == Kind::kDescribe) DRUMLIN_TRY(describe(all, i));
+    }
+    if (std::ranges::none_of(all, keeps_expiry)) return all;
+    // An expiry that was read before the clocks jumped forward may now lie in the past.
+    DRUMLIN_ASSIGN(const WallTime later, date_at_start());
+    if (later - before <= shard::LogTime::kTolerated) return all;
   }
-  return operations;
+  return Status(Code::kUnavailable, "the clocks jump all the time");
+}
+
+// The date at which the monotonic clock began. It changes only when the clocks jump.
+Result<WallTime> CopySources::date_at_start() {
+  DRUMLIN_ASSIGN(const WallTime date, store_.ask(store::GetTime{}, store::for_front(deadline())));
+  return date - now().time_since_epoch();
 }
 
 std::optional<std::vector<shard::OperationResult>> SourceChecks::client_results(

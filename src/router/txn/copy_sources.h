@@ -53,7 +53,7 @@ class CopySources {
   CopySources& operator=(const CopySources&) = delete;
 
   // Returns `operations` with their sources filled in, followed by the source checks. Yields.
-  Result<std::vector<store::Operation>> complete(std::vector<store::Operation> operations);
+  Result<std::vector<store::Operation>> complete(const std::vector<store::Operation>& operations);
   SourceChecks& source_checks() { return source_checks_; }
   // The transaction gets the caller's full timeout, however long the copying took.
   Instant deadline() const { return now() + timeout_; }
@@ -65,6 +65,7 @@ class CopySources {
     return {deadline(), store::reading(bucket, call_.access)};
   }
   void forget();
+  Result<WallTime> date_at_start();
   Result<store::GotObject> read(const std::string& bucket, const std::string& key, bool body);
   Status copy(std::vector<store::Operation>& all, size_t i);
   Status may_read_tags(const store::Operation::Source& from);

@@ -29,7 +29,8 @@ WallTime begin_of_life(const Context& c) {
 WallTime expiry_of(const Context& c, const ObjectAttributes& attributes,
                    std::optional<WallTime> written) {
   if (attributes.ttl_ms == 0) return {};
-  const WallTime begin = written ? *written + c.ahead() : begin_of_life(c);
+  // The clocks may have been corrected since the transaction was prepared.
+  const WallTime begin = written ? *written + std::max(c.ahead(), c.was_ahead) : begin_of_life(c);
   return begin + std::chrono::milliseconds(attributes.ttl_ms);
 }
 

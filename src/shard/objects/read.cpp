@@ -166,10 +166,11 @@ Result<Detail> refuse_read(const Source& from, const std::string& bucket, uint64
 
 namespace {
 
-void prepare_for_reply(const Source& from, std::optional<ObjectRecord>& object) {
+void prepare_for_reply(const Source& from, std::optional<Duration> max_ahead,
+                       std::optional<ObjectRecord>& object) {
   // Outside the shard an expiry is a date.
   if (object && object->expires != WallTime() && from.state.level >= kTimeBounds)
-    object->expires -= from.state.time.ahead();
+    object->expires -= std::min(from.state.time.ahead(), max_ahead.value_or(Duration::max()));
   std::string value = object ? std::exchange(object->value, {}) : std::string();
   if (from.bodies != nullptr) from.bodies->values.push_back(std::move(value));
 }
@@ -199,7 +200,7 @@ Result<std::string> answer(const Source& from, const GetObjects& get) {
   }
   for (const std::string& key : get.keys) {
     DRUMLIN_TRY(look_up(from, get.incarnation, key, reply.items.emplace_back()));
-    prepare_for_reply(from, reply.items.back().object);
+    prepare_for_reply(from, get.max_ahead, reply.items.back().object);
   }
   return encode(reply);
 }
@@ -273,7 +274,7 @@ Status find_object(const Source& from, const GetObject& get, GetObjectReply& rep
 Result<std::string> answer(const Source& from, const GetObject& get) {
   GetObjectReply reply;
   DRUMLIN_TRY(find_object(from, get, reply));
-  prepare_for_reply(from, reply.object);
+  prepare_for_reply(from, get.max_ahead, reply.object);
   return encode(reply);
 }
 

@@ -111,6 +111,27 @@ Status end_backups(Context& c) {
   return {};
 }
 
+// A lease from before the site became a standby may count from an instant that was taken back.
+Status end_leases(Context& c) {
+  std::vector<uint64_t> incarnations;
+  const auto note = [&](Reader /*name*/, const BucketRow& row) {
+    if (row.capture.consumed) incarnations.push_back(row.incarnation);
+    return Status();
+  };
+  DRUMLIN_TRY(each_row<BucketRow>(c.rows, c.keys.row(""), note));
+  for (const uint64_t incarnation : incarnations) {
+    DRUMLIN_ASSIGN(ConsumerList list, read_consumers(c.rows, c.keys, incarnation));
+    const auto is_leased = [&](const Consumer& each) {
+      return each.leased_until > c.state.time.instant;
+    };
+    if (std::ranges::none_of(list.each, is_leased)) continue;
+    for (Consumer& each : list.each)
+      each.leased_until = {};
+    c.write(c.keys.consumers(incarnation), list);
+  }
+  return {};
+}
+
 // Each election at the other site has raised its versions to the clock, also after its last cut.
 Status raise_floor(Context& c, const SetSite& set) {
   ShardSite& site = c.state.site;
@@ -163,6 +184,8 @@ Result<Reply> apply(Context& c, const SetSite& set) {
   }
   if (set.role == SiteRole::kStandby && site.role != SiteRole::kStandby)
     DRUMLIN_TRY(end_backups(c));
+  if (site.role == SiteRole::kStandby && set.role != site.role && c.state.level >= kTimeBounds)
+    DRUMLIN_TRY(end_leases(c));
   const bool refills = std::exchange(site.copy.fill, set.fill) != set.fill;
   if (refills) site.feed.salvaged = false;
   if (refills && set.role == SiteRole::kStandby) {

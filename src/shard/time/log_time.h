@@ -3,8 +3,8 @@
 //
 //   date     shown to clients: Last-Modified, creation times. Follows a jump forward at once, and
 //            falls only when a leader corrects it
-//   instant  measures ages. Never falls. It follows elapsed time, and a jump forward only when
-//            that counts (replica/time/time_bounds.h)
+//   instant  measures ages. Falls only at a standby. It follows elapsed time, and a jump forward
+//            only when that counts (replica/time/time_bounds.h)
 //
 // A correction is a separate command (CorrectTime), so entries of earlier releases keep their
 // meaning. See decision 112.
@@ -47,8 +47,15 @@ struct LogTime {
     date = next_date(entry.stamp, corrects);
     instant = std::max(instant, entry.instant());
   }
-  // The same below the level kTimeBounds, where each rise of the date counts as elapsed time. An
-  // instant that is ahead runs slower by a 16th, until the date has caught up.
+  // The same at a standby. Its expiries are instants of the primary, so an error of its own clocks
+  // must leave no trace: after a switch it would shorten every life.
+  void pass_at_standby(const EntryTime& entry, bool corrects) {
+    date = next_date(entry.stamp, corrects);
+    const WallTime earliest = entry.earliest();
+    instant = instant - earliest > kTolerated ? earliest : std::max(instant, earliest);
+  }
+  // As pass(), below the level kTimeBounds, where each rise of the date counts as elapsed time.
+  // An instant that is ahead runs slower by a 16th, until the date has caught up.
   void pass_at_older_level(WallTime stamp, bool corrects) {
     const WallTime next = next_date(stamp, corrects);
     const Duration passed = std::max(next - date, Duration(0));

@@ -318,6 +318,7 @@ Status write_all(Context& c, const Prepared& prepared, const std::vector<Prepare
                  WallTime date) {
   c.participants = by_all;
   c.late = time_since_commit(c, prepared, date);
+  c.was_ahead = prepared.ahead;
   std::set<uint64_t> buckets;
   for (const PreparedWrite& write : prepared.writes) {
     DRUMLIN_TRY(write.range ? delete_range(c, write, prepared)
@@ -405,6 +406,7 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
   const Reply verdict = combined_reply(c, judged);
   if (verdict.code != Code::kOk) return verdict;
   if (c.state.level >= kCommitTimes) prepared.date = c.date();
+  prepared.ahead = c.ahead();
   prepared.writes.reserve(judged.size());
   for (size_t i = 0; i < judged.size(); ++i) {
     const Operation& op = prepare.operations[i];

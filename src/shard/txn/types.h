@@ -306,7 +306,8 @@ struct Prepared {
   uint64_t base = 0;    // of that entry's era
   bool staged = false;  // these two: as in Prepare
   std::vector<uint64_t> numbers = {};
-  WallTime date = {};  // of that entry; none below kCommitTimes
+  WallTime date = {};   // of that entry; none below kCommitTimes
+  Duration ahead = {};  // Context::ahead() of that entry
 
   uint64_t version() const { return index + base; }  // of its writes
   void fields(auto& a) {
@@ -316,6 +317,7 @@ struct Prepared {
     a.added(3, staged, kKeyPrimitives);
     a.added(4, numbers, kKeyPrimitives);
     a.added(5, date, kCommitTimes);
+    a.added(6, ahead, kTimeBounds);
   }
 };
 // Stored until all participants have finished: by the anchor, and by each participant of a staged

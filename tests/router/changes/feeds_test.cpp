@@ -55,6 +55,56 @@ TEST(Feeds, TheCursorOfAnotherBucketOfTheSameNameYieldsAGap) {
   });
 }
 
+// Gives every shard an entry with this instant.
+void reach_instant(Cluster& c, WallTime instant) {
+  const auto client = c.client();
+  const shard::Command entry = shard::command_of(shard::ExpireObjects(), {}, instant);
+  for (uint32_t s = 0; s < kShards; ++s)
+    ASSERT_TRUE(client->write(s, shard::Command(entry), c.in(5s)).ok());
+}
+
+TEST(Feeds, APartitionThatHasStoppedBeforeTheDateRecordsAgain) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
+    const auto read = [&] {
+      return router->ask(store::ReadChanges{"bbb", "", std::nullopt, 1}, c.in(5s)).code();
+    };
+    EXPECT_EQ(read(), Code::kOk);
+    reach_instant(c, c.world.clock().wall() + 31h);
+    EXPECT_EQ(read(), Code::kOk);
+    router->stop();
+  });
+}
+
+TEST(Feeds, AFeedThatIsReadHasNoGapAfterTheClocksHaveGoneBack) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("bbb", c.in(5s)).ok());
+    const auto read = [&](std::optional<feed::Position> after) {
+      return router->ask(store::ReadChanges{"bbb", "", std::move(after), 10}, c.in(5s)).value();
+    };
+    const WallTime begin = c.world.clock().wall();
+    const feed::Position position = read(std::nullopt).position;
+    c.world.clock().wall_ahead = -9000h;
+    reach_instant(c, begin + 20h);
+    (void)read(std::nullopt);
+    const uint64_t epoch = c.record("bbb").value().epoch;
+    reach_instant(c, begin + 31h);
+    ASSERT_TRUE(router->put_object("bbb", "key", {}, Blob(std::string("v")), {}, c.in(5s)).ok());
+    const store::Changes changes = read(position);
+    EXPECT_FALSE(changes.gap);
+    EXPECT_EQ(changes.changes.size(), 1u);
+    EXPECT_EQ(c.record("bbb").value().epoch, epoch) << "not every read renews";
+    router->stop();
+    ASSERT_TRUE(c.world.sleep_for(10s).ok());  // until the fibers that follow the partitions end
+  });
+}
+
 // The caller drops the changes outside the prefix of the returned record, and acknowledges them.
 TEST(Feeds, APullReturnsNoChangeThatIsNewerThanItsRecord) {
   Cluster c;

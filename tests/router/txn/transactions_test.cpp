@@ -68,6 +68,28 @@ TEST_F(TransactionsTest, OneShardTakesOneEntry) {
   });
 }
 
+TEST_F(TransactionsTest, AMoveReadsTheExpiryAgainIfTheClocksJumpMeanwhile) {
+  run([&] {
+    raise_all(c);
+    Operation source = write(key_in(1), "1");
+    source.attributes.ttl_ms = 3'600'000;
+    ASSERT_TRUE(transact({source}).ok());
+    int reads = 0;
+    c.before_query = [&](const shard::Query& query) {
+      const auto* const asked = get_if<shard::GetObject>(&query);
+      if (asked == nullptr || asked->key != source.key) return;
+      ++reads;
+      c.world.clock().wall_ahead = 24h;
+    };
+    Operation move = write(key_in(4), "");
+    move.from = Operation::Source{"b", source.key, 0, /*moves=*/true};
+    EXPECT_TRUE(transact({move}).ok());
+    c.before_query = nullptr;
+    EXPECT_EQ(reads, 2);
+    EXPECT_EQ(get(key_in(4)), "1");
+  });
+}
+
 TEST_F(TransactionsTest, SeveralShardsCommitTogether) {
   run([&] {
     const auto done = transact({write(key_in(1), "1"), write(key_in(4), "4"), absent(key_in(6))});

@@ -29,6 +29,19 @@ struct JumpsTest : ::testing::Test {
     run(ExpireObjects(), elapsed, error);
     return r.get(key).object.has_value();
   }
+  // The write of a renamed object, whose expiry was read as a date.
+  static Operation moved(WallTime expires) {
+    Operation op;
+    op.kind = Operation::Kind::kPut;
+    op.bucket = "b";
+    op.incarnation = kIncarnation;
+    op.epoch = 1;
+    op.key = "moved";
+    op.modified = expires - 1h;
+    op.attributes.ttl_ms = 3'600'000;
+    return op;
+  }
+  const txn::TransactionId id{8, 1, 2, 3};
   Replica r;
 };
 
@@ -70,6 +83,52 @@ TEST_F(JumpsTest, AReaderGetsTheExpiryAsADate) {
   EXPECT_EQ(r.get("k").object.value().expires, at(34s - kYear));
   EXPECT_TRUE(exists("k", 33s, -kYear));
   EXPECT_FALSE(exists("k", 34s, -kYear));
+}
+
+TEST_F(JumpsTest, AnIdleShardGivesTheTrueExpiryOnceTheClocksAreCorrected) {
+  run(lasting("k", 1h), 0s);
+  run(CorrectTime(), 20s, -kYear);
+  const auto ask = [&](const Query& query) {
+    return r.shard.query(r.kv, with_max_ahead(encode_query(query), 0s)).value();
+  };
+  const auto one = decode_get_object_reply(ask(GetObject{"b", kIncarnation, 1, "k"})).value();
+  EXPECT_EQ(one.object.value().expires, at(1h));
+  const auto all = decode_get_objects_reply(ask(GetObjects{"b", kIncarnation, 1, {"k"}})).value();
+  EXPECT_EQ(all.items.at(0).object.value().expires, at(1h));
+}
+
+TEST_F(JumpsTest, AnObjectSurvivesAMoveToAShardWhoseDateIsNotSetBackYet) {
+  run(Prepare{id, {8}, {moved(at(1h - kYear))}, false, {}, /*staged=*/true}, 20s, -kYear);
+  run(Finish{id, true}, 21s, -kYear);
+  EXPECT_TRUE(exists("moved", 59min, -kYear));
+  EXPECT_FALSE(exists("moved", 1h, -kYear));
+}
+
+TEST_F(JumpsTest, AnObjectSurvivesACorrectionBetweenPrepareAndCommit) {
+  run(CorrectTime(), 20s, -kYear);
+  run(Prepare{id, {8}, {moved(at(1h - kYear))}, false, {}, /*staged=*/true}, 21s, -kYear);
+  run(Finish{id, true}, 22s);
+  EXPECT_TRUE(exists("moved", 59min));
+  EXPECT_FALSE(exists("moved", 1h));
+}
+
+TEST_F(JumpsTest, AnErrorThatCountedAtAStandbyEndsNothingAfterASwitch) {
+  run(lasting("k", 1h), 0s);
+  run(SetSite{1, SiteRole::kStandby, 1, 1}, 0s);
+  run(Audit(), 8h);
+  run(CorrectTime(), 8h + 1min, -8h);
+  run(SetSite{2, SiteRole::kPrimary, 2, 0}, 8h + 2min, -8h);
+  EXPECT_TRUE(exists("k", 59min));
+  EXPECT_FALSE(exists("k", 1h));
+}
+
+TEST_F(JumpsTest, ALeaseDoesNotOutlastAnInstantThatAStandbyTookBack) {
+  run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kNever, {}, {}, {"g"}}}, 0s);
+  const LeaseFeed lease{kIncarnation, "g", 1000};
+  ASSERT_EQ(run(lease, kYear).code, Code::kOk);
+  run(SetSite{1, SiteRole::kStandby, 1, 1}, kYear + 1min, -kYear);
+  run(SetSite{2, SiteRole::kPrimary, 2, 0}, kYear + 2min, -kYear);
+  EXPECT_EQ(run(lease, 3min).code, Code::kOk);
 }
 
 TEST_F(JumpsTest, AnAnswerIsKeptAcrossTheMomentAtWhichAJumpCounts) {
