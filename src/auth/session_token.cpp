@@ -70,6 +70,7 @@ std::string SessionTokens::seal(const Session& session, std::string_view nonce, 
   write_names(writer, session.policies);
   writer.bytes(session.parent_stamp);
   writer.i64(unix_nanos(session.begins));
+  writer.i64(session.doubted_step.count());
   const std::string& key = keys_.at(session.sealed_by.value_or(0)).tokens;
   return base64_encode(std::string(nonce) + aead_encrypt(key, nonce, plain, purpose_of(use)));
 }
@@ -105,6 +106,7 @@ std::optional<Session> SessionTokens::open(std::string_view token, Use use) cons
   }
   if (!reader.done()) out.parent_stamp = reader.bytes();
   if (!reader.done()) out.begins = WallTime(Duration(reader.i64()));
+  if (!reader.done()) out.doubted_step = Duration(reader.i64());
   if (!reader.ok()) return std::nullopt;
   return out;
 }

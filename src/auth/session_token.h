@@ -35,6 +35,8 @@ struct Session {
   std::string parent_stamp = {};  // empty in tokens of earlier releases
   // From when `expires` was counted. Zero in tokens of earlier releases.
   WallTime begins{};
+  // The step forward of the clocks that was in doubt then.
+  Duration doubted_step{};
   // The rest is not sealed. For a token without a stamp: the latest time it can have been issued.
   WallTime issued_by{};
   bool from_cookie = false;

@@ -111,12 +111,14 @@ struct Manifest {
   uint64_t bytes = 0;                // of their bodies
   // Versions without their bytes: those at the cut, and those that came and went since the last.
   uint64_t lost = 0;
+  std::optional<WallTime> earliest = {};  // as in Cut
 
   const SavedBucket* find(std::string_view bucket) const;  // null: none
   std::set<uint64_t> runs() const;                         // whose packs have its pages
   void fields(auto& a) {
     a(number, time, only, users, buckets, records, bytes);
     a.added(1, lost);
+    a.added(2, earliest);
   }
 };
 

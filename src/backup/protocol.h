@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 #include "base/one_of.h"
@@ -68,10 +69,13 @@ struct Cut {
   // The shards in which transactions of the cut may finish after it: see ReadLog::cut.
   std::vector<uint32_t> open = {};
   uint32_t shards = 0;  // of the cluster, with TakeCut::only_catalogue
+  // Only while a jump of the clocks leaves in doubt that `time` has come: the earliest it can be.
+  std::optional<WallTime> earliest = {};
   void fields(auto& a) {
     a(time, applied, settled, buckets, users);
     a.added(1, open);
     a.added(2, shards);
+    a.added(3, earliest);
   }
 };
 struct TakeCut {

@@ -63,8 +63,11 @@ class Pruner {
     out_.first =
         cuts_.last + 1 - std::clamp<uint64_t>(options_.keep_last, 1, cuts_.last + 1 - cuts_.first);
     if (options_.keep_within) {
-      // Neither a backup that has stopped nor one clock that is ahead may shorten the period.
-      const WallTime from = std::min(latest.time, runtime_.clock().wall()) - *options_.keep_within;
+      // Neither a backup that has stopped nor a clock that is ahead may shorten the period. This
+      // process and the nodes may share one clock, but only they know that it has jumped.
+      const WallTime end =
+          std::min({latest.time, latest.earliest.value_or(latest.time), runtime_.clock().wall()});
+      const WallTime from = end - *options_.keep_within;
       DRUMLIN_ASSIGN(const uint64_t by_age, last_cut_until(files_, cuts_, from));
       out_.first = std::min(out_.first, by_age);
     }

@@ -494,6 +494,7 @@ class Saver {
 
   Result<Manifest> finish() {
     manifest_.time = std::max(manifest_.time, cut_.time);  // restores search the cuts by time
+    manifest_.earliest = cut_.earliest;
     manifest_.users = cut_.users;
     for (const shard::BucketRecord& record : cut_.buckets) {
       if (wanted(record.name)) manifest_.buckets.emplace_back(*saved(record)).record = record;

@@ -94,14 +94,28 @@ Authenticator::Authenticator(Runtime& runtime, store::Store& store,
               root_->all().size() > 1 ? root_->all().back().secret_key : ""),
       root_keys_(keys_of_root(*root_)) {}
 
+WallTime Authenticator::time_of(store::GetTime::Which which) const {
+  const auto time = store_.ask(store::GetTime{which}, store::for_front(kNever));
+  return time.ok() ? *time : runtime_.clock().wall();
+}
+
 WallTime Authenticator::now() const {
-  const auto agreed = store_.ask(store::GetTime{}, store::for_front(kNever));
-  return agreed.ok() ? *agreed : runtime_.clock().wall();
+  return time_of(store::GetTime::Which::kAgreed);
+}
+
+WallTime Authenticator::earliest() const {
+  return time_of(store::GetTime::Which::kEarliest);
 }
 
 WallTime Authenticator::latest() const {
-  const auto latest = store_.ask(store::GetTime{.latest = true}, store::for_front(kNever));
-  return latest.ok() ? *latest : runtime_.clock().wall();
+  return time_of(store::GetTime::Which::kLatest);
+}
+
+// A session from a step that was taken back must not work again when its date comes. Nodes measure
+// the same step differently, because their records of a stop have different ages.
+bool Authenticator::is_from_a_false_step(const auth::Session& session) const {
+  if (session.doubted_step <= auth::kMaxClockSkew) return false;
+  return now() - time_of(store::GetTime::Which::kWithoutLastStep) < session.doubted_step / 2;
 }
 
 Result<Authenticator::Key> Authenticator::find_lasting_key(std::string_view access_key,
@@ -227,7 +241,7 @@ Result<auth::Principal> Authenticator::principal_of(const auth::Session& session
   const WallTime time = latest();
   if (session.expires <= time)
     return Status(Code::kFailedPrecondition, "the session expired at " + rfc3339(session.expires));
-  if (session.begins > time + auth::kMaxClockSkew) {
+  if (session.begins > time + auth::kMaxClockSkew || is_from_a_false_step(session)) {
     return Status(Code::kFailedPrecondition,
                   "the session was issued while the clocks were ahead: ask for a new one");
   }
@@ -372,6 +386,7 @@ std::string Authenticator::issue(auth::Session& session, Duration lifetime,
   if (session.issued == WallTime()) session.issued = now();
   session.begins = latest();
   session.expires = session.begins + lifetime;
+  session.doubted_step = std::max(now() - earliest(), Duration(0));
   if (!session.sealed_by) session.sealed_by = root_->issuing();
   const std::string nonce = runtime_.secure_bytes(kAeadNonceBytes);
   return tokens_.seal(session, nonce, use);

@@ -71,8 +71,12 @@ class Authenticator {
   WallTime now() const;  // of the cluster
   // The latest that the time can be. Keys and sessions end by it.
   WallTime latest() const;
+  WallTime earliest() const;
 
  private:
+  WallTime time_of(store::GetTime::Which which) const;
+  bool is_from_a_false_step(const auth::Session& session) const;
+
   struct Bearer {
     auth::Session session;
     Instant verified{};

@@ -274,7 +274,7 @@ Result<NodeId> enter(const JoinHost& parts, placement::Registry& registry,
     if (own != registry.nodes.end()) own->second.host = parts.config.host;
   }
   DRUMLIN_TRY(check_reachable(registry, applicant.address));
-  const WallTime now = parts.replicas.clocks()->now().time;
+  const WallTime now = parts.replicas.time_range(parts.runtime.clock()).latest;
   if (replaces_lost_disk(parts, applicant.wanted_id)) {
     DRUMLIN_TRY(placement::use_token(registry, applicant.token, applicant.wanted_id, now));
     registry.nodes.at(applicant.wanted_id).address = applicant.address;

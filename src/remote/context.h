@@ -32,6 +32,7 @@ struct Context {
   router::OtherSite* other_site = nullptr;  // set before any fiber starts
 
   WallTime now() const { return local.cluster_time(runtime.clock()); }
+  WallTime earliest() const { return local.time_range(runtime.clock()).earliest; }
   Instant deadline() const { return after(runtime.clock(), kLocalTime); }
   // As root, with an action that no policy can deny.
   store::Call call(Duration wait = {}) const;

@@ -24,19 +24,20 @@ std::string tags_of(const shard::ObjectAttributes& attributes) {
   return join(pairs, "&");
 }
 
-// A server refuses a retention that has ended.
-transfer::Attributes lock_of(const shard::ObjectLock& lock, WallTime now) {
+// A server refuses a retention that has ended, so such a one is left out. While that is in doubt it
+// is sent: a refused version is tried again later, but a copy without its lock would stay so.
+transfer::Attributes lock_of(const shard::ObjectLock& lock, WallTime earliest) {
   transfer::Attributes out;
   if (lock.hold) out[transfer::kLegalHold] = "ON";
-  if (lock.mode == Mode::kNone || lock.until <= now) return out;
+  if (lock.mode == Mode::kNone || lock.until <= earliest) return out;
   out[transfer::kLockMode] = lock.mode == Mode::kGovernance ? "GOVERNANCE" : "COMPLIANCE";
   out[transfer::kLockDate] = rfc3339(lock.until);
   return out;
 }
 
-transfer::Attributes attributes_for(const Destination::Version& version, WallTime now) {
+transfer::Attributes attributes_for(const Destination::Version& version, WallTime earliest) {
   const shard::ObjectAttributes& from = version.record.object.attributes;
-  transfer::Attributes out = lock_of(from.lock, now);
+  transfer::Attributes out = lock_of(from.lock, earliest);
   for (const auto& [name, value] : from.headers) {
     if (name != shard::kStorageClassHeader) out[lower(name)] = value;
   }
@@ -158,7 +159,7 @@ Result<Destination::Copy> Destination::upload(const Version& version, const stor
   what.beginning = std::move(beginning);
   what.info.size = got.object.size;
   what.info.part_bytes = part_bytes_of(got);
-  what.info.attributes = attributes_for(version, work_.c.now());
+  what.info.attributes = attributes_for(version, work_.c.earliest());
   if (work_.to->record.omits_tags) what.info.attributes.erase(transfer::kTags);
   for (const auto& [name, value] : version.record.object.attributes.checksums) {
     const bool is_of_parts = value.find('-') != std::string::npos;
@@ -257,7 +258,8 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
     DRUMLIN_TRY(with_remedy_for_tags(
         put_setting(version, id, "tagging", transfer::tagging_document(tags))));
   }
-  const transfer::Attributes lock = lock_of(object.attributes.lock, work_.c.now());
+  const WallTime earliest = work_.c.earliest();
+  const transfer::Attributes lock = lock_of(object.attributes.lock, earliest);
   const bool holds = object.attributes.lock.hold;
   const bool may_release = lock_changed && object.attributes.lock.hold_was_set;
   // Keys that may not read holds see none, so a release is sent in any case.
@@ -275,7 +277,7 @@ Result<bool> Destination::update(const Version& version, const std::string& id, 
   const bool same_mode = mode == value_of(has, transfer::kLockMode);
   if (mode.empty() || (same_mode && until == has_until)) return true;
   if (!lock_changed && has_until >= until) return true;
-  const bool bypasses = has_until > until || (!same_mode && has_until > work_.c.now());
+  const bool bypasses = has_until > until || (!same_mode && has_until > earliest);
   const std::string retention =
       xml_text("Mode", mode) + xml_text("RetainUntilDate", value_of(lock, transfer::kLockDate));
   DRUMLIN_TRY(put_setting(version, id, "retention", xml_element("Retention", retention), bypasses));

@@ -104,6 +104,16 @@ TimeRange ClusterTime::range(const Clock& clock, WallTime time) const {
   return bounds_.get().range(clock.now(), time);
 }
 
+WallTime ClusterTime::without_last_step(const Clock& clock, WallTime time) const {
+  return bounds_.get().without_last_step(clock.now(), time);
+}
+
+void ClusterTime::confirm_stop(WallTime counted_elsewhere) {
+  TimeBounds bounds = bounds_.get();
+  bounds.confirm_stop(runtime_.clock().now(), counted_elsewhere);
+  bounds_.set(bounds);
+}
+
 std::optional<TimeBounds::Record> ClusterTime::record() const {
   return bounds_.get().record(runtime_.clock().now());
 }

@@ -52,8 +52,11 @@ class ClusterTime {
   // The same for any reactor of the node, with its clock.
   Now now(const Clock& clock) const;
 
-  // These three are as TimeBounds', which has seen each look(). `time`: of now().
+  // These are as TimeBounds', which has seen each look(). `time`: of now().
   TimeRange range(const Clock& clock, WallTime time) const;
+  WallTime without_last_step(const Clock& clock, WallTime time) const;
+  bool doubts_its_stop() const { return bounds_.get().doubts_its_stop(); }
+  void confirm_stop(WallTime counted_elsewhere);
   std::optional<TimeBounds::Record> record() const;
   void resume(TimeBounds::Record record);
 

@@ -54,6 +54,8 @@ class LocalReplicas {
     const WallTime now = cluster_time(clock);
     return {now, now};
   }
+  // As ClusterTime::without_last_step(). Any reactor may call it too.
+  virtual WallTime time_without_last_step(const Clock& clock) const { return cluster_time(clock); }
 
   // As Requests' (transport/requests.h). They yield.
   virtual Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) = 0;

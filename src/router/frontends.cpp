@@ -40,9 +40,17 @@ Result<store::Done> FrontendRequests::on(store::TakeMemory& request, const store
   return store::Done{};
 }
 
+WallTime time_for(const store::GetTime& request, const replica::LocalReplicas& local,
+                  const Clock& clock) {
+  using Which = store::GetTime::Which;
+  if (request.which == Which::kAgreed) return local.cluster_time(clock);
+  if (request.which == Which::kWithoutLastStep) return local.time_without_last_step(clock);
+  const replica::TimeRange range = local.time_range(clock);
+  return request.which == Which::kEarliest ? range.earliest : range.latest;
+}
+
 Result<WallTime> FrontendRequests::on(store::GetTime& request, const store::Call& /*call*/) {
-  return request.latest ? local_.time_range(runtime_.clock()).latest
-                        : local_.cluster_time(runtime_.clock());
+  return time_for(request, local_, runtime_.clock());
 }
 
 Result<store::BucketItem> FrontendRequests::on(store::GetBucketItem& request,

@@ -13,6 +13,10 @@ class Buckets;
 class FeatureLevels;
 class Users;
 
+// The answer to the request, for any reactor with its clock.
+WallTime time_for(const store::GetTime& request, const replica::LocalReplicas& local,
+                  const Clock& clock);
+
 class FrontendRequests {
  public:
   // All references must outlive it.

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "router/frontends.h"
 #include "router/parts.h"
 
 namespace drumlin::router {
@@ -48,10 +49,8 @@ Result<store::Answer> RemoteStore::answer_to(store::Request request, const store
                    parts_.local.read_cached(runtime_, read->body, read->first, read->count));
     return store::Answer(std::move(bytes));
   }
-  if (const auto* time = get_if<store::GetTime>(&request)) {
-    return store::Answer(time->latest ? parts_.local.time_range(runtime_.clock()).latest
-                                      : parts_.local.cluster_time(runtime_.clock()));
-  }
+  if (const auto* time = get_if<store::GetTime>(&request))
+    return store::Answer(time_for(*time, parts_.local, runtime_.clock()));
   if (const auto* users = get_if<store::GetUsers>(&request);
       users != nullptr && !users->now && !parts_.site.follows()) {
     store::UserTablePtr table = parts_.users.cached(runtime_.clock().now());

@@ -1,5 +1,6 @@
 #include "router/site_gate.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/format/archive.h"
@@ -69,6 +70,7 @@ void SiteGate::query(Instant deadline) {
       return std::pair(of.record.fill, of.moment.exists() || of.record.role != SiteRole::kStandby);
     };
     const bool changed = contents(*view) != contents(known_);
+    if (view->moment.time != known_.moment.time) moment_at_ = instant_of(view->moment);
     known_ = std::move(*view);
     standby_answers_ = standby_answers;
     asked_at_ = asked_at;
@@ -120,13 +122,25 @@ bool SiteGate::is_outdated() const {
   return shards_.site_revision() > known_.record.revision;
 }
 
+// Taken once for each moment, so that no later step of the clocks makes it younger.
+std::optional<Instant> SiteGate::instant_of(const shard::SiteMoment& moment) const {
+  const replica::TimeRange time = local_.time_range(runtime_.clock());
+  // A node that starts after a step back cannot tell for how long it was stopped.
+  if (unread_ && time.earliest != time.latest) return std::nullopt;
+  const Duration age = time.latest - moment.time;
+  if (age < -replica::TimeBounds::kSmallStep) return std::nullopt;
+  return runtime_.clock().now() - std::max(age, Duration(0));
+}
+
 // Whether the standby may have been promoted by now. It waits for `max_lag` after it has confirmed
 // a moment, and it may have confirmed its first one just after the query of `known_` began.
 bool SiteGate::exceeds_max_lag() const {
   const Duration max_lag = known_.record.max_lag;
   if (max_lag == Duration(0)) return false;
   if (!known_.moment.exists()) return runtime_.clock().now() - asked_at_ > max_lag;
-  return local_.cluster_time(runtime_.clock()) - known_.moment.time > max_lag;
+  if (!moment_at_ || runtime_.clock().now() - *moment_at_ > max_lag) return true;
+  // The monotonic clock may stand still while the machine is suspended.
+  return local_.time_range(runtime_.clock()).latest - known_.moment.time > max_lag;
 }
 
 Status SiteGate::refusal(SiteUse use) const {

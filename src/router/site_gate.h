@@ -87,6 +87,7 @@ class SiteGate {
   };
   bool in_doubt() const;
   bool is_outdated() const;
+  std::optional<Instant> instant_of(const shard::SiteMoment& moment) const;
   bool exceeds_max_lag() const;
   bool has_site() const;
   void publish();
@@ -98,6 +99,8 @@ class SiteGate {
   const replica::LocalReplicas& local_;
   const std::function<void()> on_new_contents_;
   shard::SiteView known_;
+  // Of `known_.moment`. Nothing: the clocks have jumped, and its age is not known.
+  std::optional<Instant> moment_at_;
   Instant asked_at_{};            // for `known_`
   bool unread_ = true;            // `known_` says nothing yet
   uint64_t standby_answers_ = 0;  // ShardClient's count before the query of `known_`

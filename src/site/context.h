@@ -47,6 +47,8 @@ struct Context {
   uint64_t draw_owner() const { return runtime.secure_u64() | 1U; }  // for a fork
   bool leads() const { return local.leader(0) == origin.node && !stopping.cancelled(); }
   WallTime now() const { return local.cluster_time(runtime.clock()); }
+  WallTime earliest() const { return local.time_range(runtime.clock()).earliest; }
+  WallTime latest() const { return local.time_range(runtime.clock()).latest; }
   Instant deadline() const { return after(runtime.clock(), kLocalTime); }
 
   // All of the following yield.

@@ -74,7 +74,11 @@ class PeerService {
       moment.time = moment.local = request.published;
       if (request.cut) moment.written = request.cut->written;
       if (request.cut) moment.changes = request.cut->changes;
-      DRUMLIN_TRY(c_.change(site, {.moment = moment, .cut = request.cut, .only_forward = true}));
+      // A date from clocks that were ahead must give way, or no later moment would count.
+      const bool is_ahead = site.moment.time - c_.latest() > replica::TimeBounds::kSmallStep;
+      const bool only_forward = request.cut || !is_ahead;
+      DRUMLIN_TRY(
+          c_.change(site, {.moment = moment, .cut = request.cut, .only_forward = only_forward}));
     }
     if (!request.newest) {
       DRUMLIN_ASSIGN(auto found,
@@ -85,7 +89,11 @@ class PeerService {
         return OfferedCut{std::move(*found.kept), age};
       }
     }
+    const WallTime latest = c_.latest();
     DRUMLIN_ASSIGN(shard::Cut cut, c_.cuts.take(c_.deadline(), &c_.stopping));
+    // The gate measures the lag by the latest time. After a step back, a cut with the date of the
+    // clocks would look old at once, and stop the writes although the standby follows.
+    if (site.record.max_lag != Duration(0)) cut.time = std::max(cut.time, latest);
     if (request.fingerprint != 0 && request.fingerprint == fingerprint_of(cut)) cut.shards.clear();
     return OfferedCut{std::move(cut)};
   }
@@ -110,6 +118,7 @@ class PeerService {
     if (!change) return Nothing{};
     if (request.start.shards.size() != c_.shards.shards())
       return Status(Code::kInvalidArgument, "a cut of another number of shards");
+    change->moment.value().published = c_.latest();  // a promotion counts its wait from this
     DRUMLIN_TRY(c_.change(site, std::move(*change)));
     c_.runtime.probe("site.yielded");
     c_.observer.log.info("site", "this cluster is the standby now", {{"epoch", site.record.epoch}});

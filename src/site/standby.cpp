@@ -265,7 +265,7 @@ class Standby {
   }
 
   Status publish(StagedCut staged, WallTime local) {
-    DRUMLIN_TRY(s_.change(begin_publication(s_.site, std::move(staged), c_.now(), local)));
+    DRUMLIN_TRY(s_.change(begin_publication(s_.site, std::move(staged), c_.latest(), local)));
     if (!s_.site.moment.publishing) return {};
     c_.runtime.probe("site.cut_recorded");
     confirmed_ = false;
@@ -285,7 +285,7 @@ class Standby {
       // The primary obeys `max_lag` only once it knows of a moment, so it must before a promotion.
       const NextCut confirm{s_.site.record.epoch, c_.local.shard_level(0), cut.time, cut, 0, {}};
       DRUMLIN_TRY(s_.link.ask(confirm).status());
-      moment.published = c_.now();  // a node of the primary may have missed it for `max_lag`
+      moment.published = c_.latest();  // a node of the primary may have missed it for `max_lag`
       c_.observer.log.info("site", "the standby has a complete copy");
     }
     c_.runtime.probe("site.published");
@@ -324,10 +324,8 @@ class Standby {
       give_up("a shard of the standby has lost data");
       return {};
     }
-    // By then the primary has stopped its writes, even if its clocks are a little slow.
-    const WallTime safe = s_.site.moment.published + record.max_lag + record.max_lag / 20 + 1s;
     if (promotes && record.max_lag != Duration(0) &&
-        !s_.wait_for(std::max(safe - c_.now(), Duration(0))))
+        !s_.wait_for(wait_before_promotion(s_.site, c_.earliest())))
       return {};
     DRUMLIN_TRY(c_.each_shard([&](uint32_t number) { return shards_[number]->drop_staged(); }));
     report_.problem = promotes ? "" : withdraw();

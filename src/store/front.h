@@ -44,7 +44,15 @@ struct GetBucketItem {
 // The time that the clocks of the cluster agree on. Does not yield.
 struct GetTime {
   using Answer = WallTime;
-  bool latest = false;  // instead the latest that it can be, after the clocks have gone back
+  // The others differ from kAgreed only after a jump of the clocks: see decision 112.
+  enum class Which : uint8_t {
+    kAgreed,
+    kEarliest,  // for whatever deletes or unlocks
+    kLatest,    // for whatever grants access
+    // Without the last step forward, whether that is in doubt or has counted.
+    kWithoutLastStep,
+  };
+  Which which = Which::kAgreed;
 };
 
 }  // namespace drumlin::store

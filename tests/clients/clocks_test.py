@@ -1,126 +1,19 @@
 """Clocks that jump: nothing ends because of a jump until it has lasted, and ages go on meanwhile."""
 
 import datetime
-import email.utils
 import json
-import os
-import pathlib
-import struct
-import subprocess
 import time
 import unittest
 import unittest.mock
-import urllib.request
 
 import botocore.auth
 import botocore.exceptions
-from support.api import basic, call_api
-from support.health import WithHealth, conditions
-from support.world import REGION, World, cluster, new_client
+from support.api import call_api
+from support.clocks import COUNT, HOUR_S, YEAR_S, WithClocks
+from support.health import conditions
+from support.world import REGION, new_client
 
 from growing import wait_until  # isort: skip
-
-HOUR_S = 3600
-YEAR_S = 365 * 24 * HOUR_S
-COUNT = 12
-# A walk of the lifecycle rules begins every 48th of such a day.
-SETTINGS = {"cluster.shards": "4", "lifecycle.day_ms": "20000"}
-
-
-class ShiftedNode(cluster.Node):
-    """A node whose wall clock is wrong by what shift() was given last."""
-
-    def shift(self, seconds: int) -> None:
-        file = os.open(self.data + ".shift", os.O_WRONLY | os.O_CREAT)
-        os.pwrite(file, struct.pack("q", seconds), 0)
-        os.close(file)
-
-    def command(self) -> list[str]:
-        library = pathlib.Path(self.data).with_name("shifted_clock.so")
-        if not library.exists():
-            source = pathlib.Path(__file__).with_name("shifted_clock.c")
-            subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-        if not os.path.exists(self.data + ".shift"):
-            self.shift(0)
-        return ["env", f"LD_PRELOAD={library}", f"CLOCK_SHIFT={self.data}.shift", *super().command()]
-
-
-class WithClocks(WithHealth):
-    def begin(self, nodes: int, settings: dict[str, str] | None = None) -> list[ShiftedNode]:
-        world = World(nodes, SETTINGS | (settings or {}), tls=False)  # a certificate has dates too
-        self.nodes = [ShiftedNode(world.cluster, node.id) for node in world.nodes]
-        world.nodes[:] = self.nodes
-        self.start(world)
-        self.s3.put_bucket_lifecycle_configuration(Bucket=self.BUCKET, LifecycleConfiguration={"Rules": [
-            {"Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1000}}]})
-        self.put(*[10] * COUNT)
-        self.s3.create_bucket(Bucket="locked", ObjectLockEnabledForBucket=True)
-        until = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=30)
-        self.versions = [self.s3.put_object(Bucket="locked", Key=str(number), Body=b"x", ObjectLockMode="COMPLIANCE",
-                                            ObjectLockRetainUntilDate=until)["VersionId"] for number in range(COUNT)]
-        self.call(201, "PUT", "/v1/kv/values")
-        for number in range(COUNT):
-            self.call(204, "PUT", f"/v1/kv/values/month-{number}?ttl=720h", b"x")
-        for node in self.nodes:
-            wait_until("the time is recorded", pathlib.Path(node.data, "time").exists)
-        return self.nodes
-
-    def call(self, status: int, method: str, target: str, body: bytes | None = None) -> bytes:
-        got, answer = call_api(self.world, method, target, body)
-        self.assertEqual(got, status, answer)
-        return answer
-
-    def restart(self, shift: int, *nodes: ShiftedNode) -> None:
-        self.stop(*nodes)
-        for node in nodes:
-            node.shift(shift)
-            node.start()
-        self.world.cluster.wait_ready(nodes=list(nodes))
-
-    def found(self, path: str, count: int = COUNT) -> int:
-        statuses = [call_api(self.world, "GET", f"{path}{number}")[0] for number in range(count)]
-        self.assertLessEqual(set(statuses), {200, 404})
-        return statuses.count(200)
-
-    def write_short_lives(self) -> None:
-        for number in range(COUNT):
-            self.call(204, "PUT", f"/v1/kv/values/short-{number}?ttl=4s", b"x")
-
-    def await_short_lives(self) -> None:
-        """Their end shows that the shards have looked for what is due."""
-        wait_until("the short lives end", lambda: self.found("/v1/kv/values/short-") == 0)
-
-    def deletable_versions(self) -> int:
-        # Through the API port, because S3 would refuse the date of the signature.
-        statuses = [call_api(self.world, "DELETE", f"/v1/s3/locked/{number}?versionId={version}")[0]
-                    for number, version in enumerate(self.versions)]
-        self.assertLessEqual(set(statuses), {204, 403})
-        return statuses.count(204)
-
-    def assert_nothing_has_ended(self) -> None:
-        self.assertEqual(self.found("/v1/kv/values/month-"), COUNT)
-        self.assertEqual(self.found(f"/v1/s3/{self.BUCKET}/object-"), COUNT)
-        self.assertEqual(self.deletable_versions(), 0)
-
-    def await_condition(self, node: cluster.Node, name: str, words: str) -> None:
-        wait_until(f"node {node.id} reports {name}: {words}",
-                   lambda: words in conditions(node).get(name, {}).get("cause", ""))
-
-    def await_date(self, shift: int) -> None:
-        """Until a write to each shard has been dated by a clock with this error."""
-        def is_dated(number: int) -> bool:
-            self.call(200, "PUT", f"/v1/s3/locked/dated-{number}", b"x")
-            date = email.utils.parsedate_to_datetime(self.header(f"/v1/s3/locked/dated-{number}", "Last-Modified"))
-            return abs(date.timestamp() - time.time() - shift) < 60
-
-        wait_until("the date is corrected", lambda: all(is_dated(number) for number in range(COUNT)))
-
-    def header(self, target: str, name: str) -> str:
-        keys = self.world.cluster.keys
-        request = urllib.request.Request(self.nodes[0].api + target,
-                                         headers={"Authorization": basic((keys["access_key"], keys["secret_key"]))})
-        with self.world.open(request) as answer:
-            return str(answer.headers[name])
 
 
 class Back(WithClocks):
@@ -212,12 +105,13 @@ class Forward(WithClocks):
 
     def test_a_session_from_the_future_is_refused_after_the_correction(self) -> None:
         (node,) = self.begin(1)
+        month_s = 30 * 24 * HOUR_S
         keys = self.world.cluster.keys
-        node.shift(YEAR_S)
+        node.shift(month_s)
         self.await_condition(node, "clock_jumped", "forward")
         sts = new_client("sts", endpoint_url=node.s3, region_name=REGION, aws_access_key_id=keys["access_key"],
                          aws_secret_access_key=keys["secret_key"])
-        then = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=YEAR_S)
+        then = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=month_s)
         with unittest.mock.patch.object(botocore.auth, "get_current_datetime", lambda: then):
             given = sts.get_session_token(DurationSeconds=HOUR_S)["Credentials"]
             s3 = new_client("s3", endpoint_url=node.s3, region_name=REGION, aws_access_key_id=given["AccessKeyId"],
@@ -227,6 +121,21 @@ class Forward(WithClocks):
         self.await_healthy(node)
         with self.assertRaisesRegex(botocore.exceptions.ClientError, "ExpiredToken"):
             s3.list_buckets()
+        self.world.cluster.settings["timers.ordinary_stop_ms"] = "45d"
+        node.write_config()
+        self.restart(month_s, node)  # as if that month had passed
+        with unittest.mock.patch.object(botocore.auth, "get_current_datetime", lambda: then):
+            self.assertRaisesRegex(botocore.exceptions.ClientError, "ExpiredToken", s3.list_buckets)
+        self.done()
+
+    def test_a_key_that_is_issued_during_a_jump_lasts_no_longer(self) -> None:
+        (node,) = self.begin(1)
+        self.call(201, "POST", "/v1/users", b'{"name": "ann"}')
+        node.shift(YEAR_S)
+        self.await_condition(node, "clock_jumped", "forward")
+        self.assertIn(b"clock_jumped", self.call(400, "POST", "/v1/users/ann/keys", b'{"expires": "1h"}'))
+        made = json.loads(self.call(201, "POST", "/v1/users/ann/keys", b'{"expires": "730d"}'))
+        self.assertLessEqual(datetime.datetime.fromisoformat(made["expires"]).timestamp(), time.time() + 2 * YEAR_S)
         self.done()
 
 
@@ -246,6 +155,20 @@ class Stops(WithClocks):
         wait_until("the rule acts", lambda: self.found(f"/v1/s3/{self.BUCKET}/object-") == 0)
         self.assertEqual(self.deletable_versions(), COUNT)
         self.assertNotIn("clock_jumped", conditions(node))
+        self.done()
+
+    def test_a_node_that_returns_after_long_learns_the_time_from_the_others(self) -> None:
+        nodes = self.begin(3)
+        self.stop(nodes[2])
+        # These two soon count the step, as if they had run for that year.
+        self.world.cluster.settings["timers.clock_step_ms"] = "1000"
+        for node in nodes[:2]:
+            node.write_config()
+        self.restart(YEAR_S, *nodes[:2])
+        nodes[2].shift(YEAR_S)
+        self.start_again(nodes[2])
+        wait_until("the doubt ends", lambda: "no longer in doubt" in nodes[2].log_tail(1000))
+        self.assertNotIn("clock_jumped", conditions(nodes[2]))
         self.done()
 
     def test_after_an_ordinary_stop_what_is_due_ends(self) -> None:

@@ -19,6 +19,7 @@
 #include "node/recovery/completeness.h"
 #include "node/recovery/replacement.h"
 #include "replica/coding/messages.h"
+#include "replica/time/time_recorder.h"
 #include "router/txn/open_transactions.h"
 
 namespace drumlin::node {
@@ -94,8 +95,8 @@ TEST(WireBytes, NumbersAndTraits) {
   namespace r = replica;
   EXPECT_EQ((traits_of<r::ProposeRequest, r::QueryRequest, r::SnapshotPart, r::StoreChunk,
                        r::ReadChunk, r::FinishBody, r::RowRequest, r::GetMembers, r::AskCopies,
-                       r::SnapshotIfSmaller>()),
-            "3 4 5p 8cp 9cp 10c 11p 20p 40 48 ");
+                       r::SnapshotIfSmaller, r::GetCountedTime>()),
+            "3 4 5p 8cp 9cp 10c 11p 20p 40 48 100p ");
   EXPECT_EQ((traits_of<r::StoreCell, r::FinishFragment, r::ReadCell, r::ListFragments,
                        r::CheckFragments, r::GetEpochs, r::JudgeFragments, r::GetLayout,
                        r::FindStrays, r::ReleaseStrays, r::InspectShard>()),
@@ -210,6 +211,7 @@ TEST(WireBytes, OfReplicas) {
   expect_request(replica::AskCopies{3, 4, {5}, true},
                  u8(1) + u32(3) + u64(4) + u32(1) + u64(5) + u8(1));
   expect_answer<replica::AskCopies>({true, {2}, {}}, u8(1, 1) + u32(1) + u8(2) + u32(0));
+  expect_answer<replica::GetCountedTime>({WallTime(Duration(5))}, u64(5));
 }
 
 TEST(WireBytes, OfFragments) {

@@ -68,6 +68,32 @@ TEST_F(TimeBoundsTest, TheWaitBeginsAgainAfterABreak) {
   EXPECT_EQ(errors(kYear), from_to(0s, kYear));
 }
 
+TEST_F(TimeBoundsTest, NodesThatKeptRunningConfirmALongStop) {
+  bounds.resume(now, {truth() - 72h, false});
+  show(0s, 1s);
+  EXPECT_TRUE(bounds.doubts_its_stop());
+  bounds.confirm_stop(now, truth() - 48h);
+  EXPECT_EQ(errors(0s), from_to(-72h, 0s)) << "that node was stopped too";
+  bounds.confirm_stop(now, truth());
+  EXPECT_EQ(errors(0s), from_to(0s, 0s));
+  show(kYear, 1s);
+  bounds.confirm_stop(now, truth() + kYear);
+  EXPECT_EQ(errors(kYear), from_to(0s, kYear)) << "only the length of a stop is taken from others";
+}
+
+TEST_F(TimeBoundsTest, AStepIsKnownUnlessItWasTakenBack) {
+  const auto last_step = [this](Duration error) {
+    return truth() + error - bounds.without_last_step(now, truth() + error);
+  };
+  show(0s, 1s);
+  show(kYear, 1min);
+  EXPECT_EQ(last_step(kYear), kYear);
+  show(0s, 1s);
+  EXPECT_EQ(last_step(0s), 0s);
+  show(48h, 2h);
+  EXPECT_EQ(last_step(48h), 48h);
+}
+
 TEST_F(TimeBoundsTest, AMinorityNeverMakesAStepCount) {
   show(0s, 1s);
   show(kYear, 48h, Witnesses::kAllThatRun);

@@ -34,7 +34,7 @@ TEST(Publication, NeedsTheRowsOfTheCutInEveryShard) {
     EXPECT_EQ(StagedCut::of(cut_at(1s), each.shards).has_value(), each.may_publish) << each.name;
 }
 
-TEST(Publication, TheMomentChangesOnlyAtItsEndAndNeverGoesBack) {
+TEST(Publication, TheMomentChangesOnlyAtItsEndAndIgnoresSmallStepsBack) {
   const std::vector<Staging> shards(2, {true, staged_to(5)});
   for (const Duration time : {Duration(5s), Duration(20s)}) {
     SiteView site;
@@ -49,6 +49,25 @@ TEST(Publication, TheMomentChangesOnlyAtItsEndAndNeverGoesBack) {
     EXPECT_EQ(ended.time, WallTime(std::max<Duration>(time, 10s)));
     EXPECT_EQ(ended.local, WallTime(30s));
   }
+}
+
+TEST(Publication, TheMomentFollowsACorrectionOfThePrimarysClocks) {
+  SiteView site;
+  site.moment.time = WallTime(24h);
+  const shard::Cut unchanged{WallTime(20s), {}};
+  apply_change(site, begin_publication(site, StagedCut::of(unchanged, {}).value(), WallTime(31s),
+                                       WallTime(30s)));
+  EXPECT_EQ(site.moment.time, WallTime(20s));
+}
+
+TEST(Publication, APromotionWaitsOnlyForTheTimeThatMayNotHavePassed) {
+  SiteView site;
+  site.record.max_lag = 60s;
+  site.moment.published = WallTime(24h);
+  EXPECT_EQ(wait_before_promotion(site, WallTime(24h + 10s)), 64s) << "it may be a small step";
+  EXPECT_EQ(wait_before_promotion(site, WallTime(24h + 40s)), 34s);
+  EXPECT_EQ(wait_before_promotion(site, WallTime(25h)), 0s);
+  EXPECT_EQ(wait_before_promotion(site, WallTime(1h)), 64s) << "the clocks were ahead";
 }
 
 TEST(Publication, StagedRowsCountAsTheCutOnlyWhileItIsBeingPublished) {

@@ -39,10 +39,20 @@ constexpr JsonSchema kKeySchema{kKeyFields};
 constexpr JsonSchema kKeyUpdateSchema{std::span(kKeyFields).subspan(1)};
 constexpr JsonSchema kSecretSchema{std::span(kKeyFields).last(1)};
 
-Result<WallTime> read_expiry(std::string_view text, WallTime now) {
+// After a jump of the clocks a duration begins at the earliest time, so that the key does not last
+// longer if the jump is taken back.
+Result<WallTime> end_after(Duration lifetime, const identity::Authenticator& clocks) {
+  const WallTime end = clocks.earliest() + lifetime;
+  if (lifetime == Duration(0) || end > clocks.latest()) return end;
+  return Status(Code::kInvalidArgument,
+                "the time has jumped by more than this duration, or the node was stopped for that "
+                "long: give expires as a date, or wait until status no longer shows clock_jumped");
+}
+
+Result<WallTime> read_expiry(std::string_view text, const identity::Authenticator& clocks) {
   if (lower(text) == "never") return WallTime();
   const auto ms = parse_duration_ms(text, /*bare_unit_ms=*/0);
-  if (ms && *ms <= kMaxKeyLifetimeMs) return now + std::chrono::milliseconds(*ms);
+  if (ms && *ms <= kMaxKeyLifetimeMs) return end_after(std::chrono::milliseconds(*ms), clocks);
   auto time = parse_rfc3339(text);
   if (!time) time = parse_rfc3339(std::string(text) + "T00:00:00Z");
   if (time && *time != WallTime()) return *time;
@@ -65,7 +75,7 @@ Result<KeyChange> read_key_change(const AdminCall& request, const json::object& 
   if (!out.given_policy.empty() && out.policy.value_or("").empty())
     return Status(Code::kInvalidArgument, "given_policy needs its translation, in policy");
   if (const auto expires = text("expires")) {
-    DRUMLIN_ASSIGN(out.expires, read_expiry(*expires, request.services.authenticator.latest()));
+    DRUMLIN_ASSIGN(out.expires, read_expiry(*expires, request.services.authenticator));
   }
   return out;
 }

@@ -311,13 +311,27 @@ Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
 
 Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
   const uint64_t id = runtime.secure_u64() | 1U;
-  const WallTime now = replicas.clocks()->now().time;
   const Duration lifetime = std::chrono::seconds(request.lifetime_s);
+  // A token begins at the earliest time, so that no correction of the clocks prolongs it. It ends
+  // by the latest, so the difference is lost to it.
+  const replica::TimeRange time = replicas.time_range(runtime.clock());
+  const WallTime now = time.earliest;
+  const auto lost_s = static_cast<uint64_t>(
+      std::chrono::ceil<std::chrono::seconds>(time.latest - time.earliest).count());
+  if (lost_s >= request.lifetime_s) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("the token would have expired already, because a jump of the clocks "
+                              "or a long stop leaves the time in doubt by {} s: correct the "
+                              "clocks, or wait until `drumlin admin status` no longer reports the "
+                              "jump, which takes timers.clock_step_ms",
+                              lost_s));
+  }
   DRUMLIN_TRY(
       registry.change([&](Registry& next) { return placement::add_token(next, id, now, lifetime); },
                       after(runtime.clock(), kClusterChangeTimeout)));
   return schema::text_of(schema::JoinToken{membership::token_text(config, id),
-                                           given.self().peer.to_string(), request.lifetime_s});
+                                           given.self().peer.to_string(),
+                                           request.lifetime_s - lost_s});
 }
 
 }  // namespace drumlin::node

@@ -38,14 +38,36 @@ void TimeBounds::observe(Instant now, TimeRange shown, Witnesses witnesses) {
     if (!majority) return;
     if (step_since_ == kNever || !is_small(at_zero - step_to_)) step_since_ = now;
     step_to_ = at_zero;
+    last_step_ = {};
     // At a start that has not learnt the length of its stop, the next may still assume an ordinary
     // one.
     was_awaiting_ = !starting_ && step > Duration(0);
     if (now - step_since_ < options_.step_wait) return;
+    last_step_ = std::max(step, Duration(0));
   }
+  count(at_zero);
+}
+
+void TimeBounds::count(WallTime at_zero) {
   counted_ = at_zero;
   starting_ = was_awaiting_ = false;
   step_since_ = kNever;
+}
+
+bool TimeBounds::doubts_its_stop() const {
+  return starting_ && step_since_ != kNever && step_to_ > counted_.value_or(step_to_);
+}
+
+void TimeBounds::confirm_stop(Instant now, WallTime counted_elsewhere) {
+  if (!doubts_its_stop() || !is_small(counted_elsewhere - now.time_since_epoch() - step_to_))
+    return;
+  last_step_ = step_to_ - counted_.value_or(step_to_);
+  count(step_to_);
+}
+
+WallTime TimeBounds::without_last_step(Instant now, WallTime time) const {
+  const WallTime earliest = range(now, time).earliest;
+  return earliest < time ? earliest : time - last_step_;
 }
 
 TimeRange TimeBounds::range(Instant now, WallTime time) const {

@@ -50,9 +50,17 @@ class TimeBounds {
   // `shown.latest`. Without a majority, the same holds for half of those that answer.
   void observe(Instant now, TimeRange shown, Witnesses witnesses);
 
+  // Whether the clocks of a majority say that the stop was longer than an ordinary one.
+  bool doubts_its_stop() const;
+  // Ends that doubt if other nodes, which have kept running, have counted up to the same time.
+  void confirm_stop(Instant now, WallTime counted_elsewhere);
+
   // `time`: the node's best guess, which is always within the range. Without a large step both ends
   // are exactly that time.
   TimeRange range(Instant now, WallTime time) const;
+
+  // `time`, less the step forward that is in doubt, or else less the last one that has counted.
+  WallTime without_last_step(Instant now, WallTime time) const;
 
   // A large step that does not count yet.
   struct Step {
@@ -62,6 +70,8 @@ class TimeBounds {
   std::optional<Step> step(Instant now) const;
 
  private:
+  void count(WallTime at_zero);
+
   Options options_;
   // Both are wall times at which the monotonic clock was zero.
   std::optional<WallTime> counted_;
@@ -70,6 +80,7 @@ class TimeBounds {
   bool was_awaiting_ = false;    // a step forward, when the node stopped or since
   bool starting_ = true;         // the length of the stop is not known yet
   bool has_witnesses_ = false;   // at the last observation
+  Duration last_step_{};         // the last large step since the start, if it has counted
   WallTime step_to_{};           // `shown_` when a majority last showed the step
   Instant step_since_ = kNever;  // when a majority began to show it
 };

@@ -129,6 +129,9 @@ Result<backup::Cut> serve(const BackupCall& c, const backup::TakeCut& request) {
     DRUMLIN_ASSIGN(out.users, shard::decode_get_users_reply(users));
     out.users.has_journal = false;  // a property of this cluster, and not of the saved table
     DRUMLIN_ASSIGN(out.time, c.store.ask(store::GetTime{}, c.call));
+    DRUMLIN_ASSIGN(const WallTime earliest,
+                   c.store.ask(store::GetTime{.which = store::GetTime::Which::kEarliest}, c.call));
+    out.earliest = earliest < out.time ? std::optional(earliest) : std::nullopt;
     return {};
   };
   if (request.only_catalogue) {

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "replica/time/time_bounds.h"
+
 namespace drumlin::site {
 
+using replica::TimeBounds;
 using shard::Cut;
 
 std::optional<StagedCut> StagedCut::of(Cut cut, std::span<const Staging> shards) {
@@ -20,8 +23,10 @@ ChangeSite begin_publication(const SiteView& site, StagedCut staged, WallTime no
   DRUMLIN_CHECK(!moment.publishing);
   moment.published = now;
   moment.next_local = local;
-  // The clocks of the primary's nodes differ a little.
-  staged.cut.time = std::max(staged.cut.time, moment.time);
+  // The clocks of the primary's nodes differ a little. More than that is a correction, and the
+  // primary cannot measure the lag by a moment that stays in the future.
+  if (moment.time - staged.cut.time <= TimeBounds::kSmallStep)
+    staged.cut.time = std::max(staged.cut.time, moment.time);
   if (staged.cut.shards.empty()) {
     moment.time = staged.cut.time;
     moment.local = local;
@@ -41,6 +46,14 @@ shard::SiteMoment end_publication(const SiteView& site) {
   moment.changes = site.cut.changes;
   moment.publishing = false;
   return moment;
+}
+
+Duration wait_before_promotion(const SiteView& site, WallTime earliest) {
+  // The primary's clocks may be a little slow.
+  const Duration whole = site.record.max_lag + (site.record.max_lag / 20) + 1s;
+  // Even the earliest time follows a small step at once.
+  const Duration passed = earliest - site.moment.published - TimeBounds::kSmallStep;
+  return whole - std::clamp(passed, Duration(0), whole);
 }
 
 bool has_lost_cut(const SiteView& site, std::span<const shard::CopyState> shards) {

@@ -27,10 +27,14 @@ class StagedCut {
   explicit StagedCut(shard::Cut staged) : cut(std::move(staged)) {}
 };
 
-// `local`: as SiteMoment::local. REQUIRES: no publication is in progress.
+// `now`: the latest that the time can be. `local`: as SiteMoment::local. REQUIRES: no publication
+// is in progress.
 ChangeSite begin_publication(const SiteView& site, StagedCut staged, WallTime now, WallTime local);
 // All shards have applied their rows.
 shard::SiteMoment end_publication(const SiteView& site);
+// Until a primary with a `max_lag` has stopped its writes. Never much more than `max_lag`, whatever
+// the clocks show.
+Duration wait_before_promotion(const SiteView& site, WallTime earliest);
 // Whether a shard has gone back behind the recorded cut, as after it has accepted a loss.
 bool has_lost_cut(const SiteView& site, std::span<const shard::CopyState> shards);
 
