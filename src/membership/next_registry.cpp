@@ -85,6 +85,7 @@ placement::Load load_of(const placement::Registry& registry, const Observations&
   for (const auto& [number, last] : seen.sizes) {
     load.shards.at(number).bytes = last.bytes;
     load.shards.at(number).striped_bytes = last.striped_bytes;
+    load.shards.at(number).fluctuation = last.fluctuation;
   }
   for (const auto& [id, node] : registry.nodes) {
     // A node that awaits a disk keeps its places until it counts as dead.

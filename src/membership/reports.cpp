@@ -43,6 +43,8 @@ NodeReport Reports::own() {
     if (applied != LogIndex() && applied == size.applied) continue;
     const auto bytes = group->applier().count_bytes();
     size = {bytes.value_or(size.bytes), after(clock, kSizeLifetime), bytes ? applied : LogIndex()};
+    if (!bytes) continue;
+    histories_[static_cast<uint32_t>(id.value())].note(clock.now(), bytes->local - bytes->striped);
   }
   const bool has_damage = parts_.replicas.repair().has_damage();
   parts_.replicas.refresh_coding_report();
@@ -85,6 +87,8 @@ NodeReport Reports::own() {
     out.led.push_back(report_of(parts_.registry.get(), number, group->core(), bytes.objects));
     if (bytes.local != bytes.objects || bytes.striped != 0)
       out.sizes[number] = {bytes.local - bytes.striped, bytes.striped};
+    if (const uint64_t fluctuation = histories_[number].fluctuation(clock.now()); fluctuation > 0)
+      out.fluctuations[number] = fluctuation;
   }
   return out;
 }

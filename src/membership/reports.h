@@ -8,6 +8,7 @@
 #include "membership/local_registry.h"
 #include "membership/peer_disks.h"
 #include "membership/survey.h"
+#include "placement/size_history.h"
 #include "replica/replica_set.h"
 
 namespace drumlin::membership {
@@ -34,8 +35,9 @@ class Reports {
   };
 
   const Parts parts_;
-  std::map<uint32_t, Size> sizes_;  // of shards
-  std::bitset<8> busy_;             // at the last reports
+  std::map<uint32_t, Size> sizes_;                        // of shards
+  std::map<uint32_t, placement::SizeHistory> histories_;  // of those that this node has led
+  std::bitset<8> busy_;                                   // at the last reports
 };
 
 }  // namespace drumlin::membership

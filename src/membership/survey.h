@@ -46,11 +46,13 @@ struct NodeReport {
   uint64_t boot = 0;                    // 0: its release does not say this and the next two
   bool admitted = false;                // its disk has taken part
   bool just_admitted = false;           // only since its start
+  std::map<uint32_t, uint64_t> fluctuations = {};  // as ShardLoad's, by shard; absent: 0
 
   placement::ShardLoad load_of(const Shard& shard) const {
-    const auto found = sizes.find(shard.number);
-    if (found == sizes.end()) return {true, shard.bytes};
-    return {true, found->second.of_replica, found->second.striped};
+    const Size size = sizes.contains(shard.number) ? sizes.at(shard.number) : Size{shard.bytes, 0};
+    const auto changes = fluctuations.find(shard.number);
+    return {true, size.of_replica, size.striped,
+            changes == fluctuations.end() ? 0 : changes->second};
   }
 
   void fields(auto& a) {
@@ -58,11 +60,12 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    const bool refills = !coding.refilling.empty();
-    if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || refills)) a(boot_id);
-    if (a.more(!sizes.empty() || boot != 0 || refills)) a(sizes);
-    if (a.more(boot != 0 || refills)) a(boot, admitted, just_admitted);
-    if (a.more(refills)) a(coding.refilling);
+    const bool has_later = !coding.refilling.empty() || !fluctuations.empty();
+    if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || has_later)) a(boot_id);
+    if (a.more(!sizes.empty() || boot != 0 || has_later)) a(sizes);
+    if (a.more(boot != 0 || has_later)) a(boot, admitted, just_admitted);
+    if (a.more(has_later)) a(coding.refilling);
+    if (a.more(!fluctuations.empty())) a(fluctuations);
   }
 };
 struct GetReport {

@@ -64,6 +64,7 @@ class MovePlanner {
     double share = 0;         // of the bytes
     double bytes = 0;         // of `shards`
     double incoming = 0;      // the part of `bytes` that is not on its disk yet
+    double fluctuation = 0;   // the sum of those of `shards`
     double excess() const { return bytes - share; }
   };
 
@@ -122,6 +123,7 @@ class MovePlanner {
       for (const NodeId other : all)
         node.shared[other.value()] += static_cast<int>(sign);
       node.bytes += sign * size_of(shard);
+      node.fluctuation += sign * static_cast<double>(load_.shards[shard].fluctuation);
       const bool there = record.moving ? record.voters.contains(id) : record.holders.contains(id);
       if (!there) node.incoming += sign * size_of(shard);
       sign > 0 ? static_cast<void>(node.shards.insert(shard))
@@ -378,14 +380,17 @@ class MovePlanner {
     });
   }
 
-  // A move must gain clearly, or sizes that change a little would send shards back and forth.
+  // A move must gain clearly, whichever of their recent sizes the shards have. Otherwise sizes that
+  // change would send shards back and forth.
   bool even_out_bytes() {
     const auto excess = [](const Node& node) { return node.excess(); };
     return try_pairs(excess, [&](NodeId from, NodeId to) {
       const Node& source = nodes_.at(from);
       const Node& sink = nodes_.at(to);
-      const double gap = source.excess() - sink.excess();
-      if (std::max(source.excess(), -sink.excess()) <= tolerance_) return false;
+      const double surplus = source.excess() - source.fluctuation;
+      const double need = -sink.excess() - sink.fluctuation;
+      const double gap = surplus + need;
+      if (std::max(surplus, need) <= tolerance_) return false;
       return move_one(from, to, std::min(source.excess(), -sink.excess()), [&](double bytes) {
         return bytes <= gap * 2 / 3 && byte_cost_change(source, sink, bytes) < 0;
       });

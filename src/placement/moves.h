@@ -7,7 +7,8 @@
 //      them until another host can take one.
 //   2. The replicas of a shard are spread over the zones.
 //   3. Each node gets its share of the bytes. Shares are equal, except that none fills a disk more
-//      than 5 points above the cluster's average.
+//      than 5 points above the cluster's average. Only a difference counts that the fluctuation of
+//      the shards' sizes cannot explain.
 //   4. Each node gets the same number of replicas, unless that undoes 3.
 //
 // Among moves that serve about equally, those win after which fewer pairs of nodes share a shard.
@@ -36,6 +37,7 @@ struct ShardLoad {
   bool led = false;            // without a leader a shard cannot change
   uint64_t bytes = 0;          // that each replica stores
   uint64_t striped_bytes = 0;  // of further bodies, which are coded and move with their slots
+  uint64_t fluctuation = 0;    // of `bytes`: see size_history.h
 };
 struct Load {
   std::map<NodeId, NodeLoad> nodes;  // a missing one is not up

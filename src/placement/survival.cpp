@@ -28,6 +28,18 @@ Survival survival_of(const Registry& registry) {
   return out;
 }
 
+CrowdedHosts crowded_hosts(const Registry& registry) {
+  CrowdedHosts out{0, registry.copies()};
+  for (const ShardRecord& shard : registry.shards) {
+    if (registry.one_per_host(shard.voters).size() == shard.voters.size()) continue;
+    ++out.shards;
+    // A shard keeps its voters even if other shards were restarted, and have fewer copies.
+    out.hosts_needed =
+        std::max(out.hosts_needed, std::min<size_t>(shard.voters.size(), registry.factor));
+  }
+  return out;
+}
+
 std::optional<VitalZone> vital_zone(const Registry& registry) {
   std::map<std::string, size_t> hosts;
   for (const NodeId node : registry.one_per_host(registry.active()))

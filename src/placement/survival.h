@@ -20,6 +20,15 @@ struct Survival {
 };
 Survival survival_of(const Registry& registry);
 
+// The rest goes by where the voters are now.
+
+// The shards with several voters on one host.
+struct CrowdedHosts {
+  size_t shards = 0;
+  size_t hosts_needed = 0;  // to separate them
+};
+CrowdedHosts crowded_hosts(const Registry& registry);
+
 // One of three or more zones, whose loss would stop shards that survive the loss of any one node.
 struct VitalZone {
   std::string name;

@@ -4,6 +4,7 @@
 
 #include "base/rng.h"
 #include "placement/removal.h"
+#include "placement/size_history.h"
 #include "tests/placement/moving_cluster.h"
 
 namespace drumlin::placement {
@@ -104,6 +105,60 @@ TEST(Moves, EachJoinMovesLittleMoreThanTheNewNodesShare) {
       EXPECT_LE(spread_of_bytes(cluster), 0.051);
     }
   }
+}
+
+// Clients overwrite 75 objects of up to 2 MiB, and the nodes measure every five seconds.
+size_t moves_under_steady_load(uint64_t seed, bool knows_fluctuation) {
+  constexpr size_t kShards = 16;
+  MovingCluster cluster(6, kShards);
+  cluster.registry.balance = Registry::Balance::kOn;
+  std::vector<SizeHistory> histories(kShards);
+  Rng rng(seed);
+  size_t moves = 0;
+  for (Instant now{}; now < Instant(2h); now += 5s) {
+    cluster.load.shards.assign(kShards, {true, 0});
+    for (size_t key = 0; key < 75 && now > Instant(); ++key)
+      cluster.load.shards[key * key % 23 % kShards].bytes += rng.below(2 << 20);
+    for (size_t shard = 0; shard < kShards; ++shard) {
+      histories[shard].note(now, cluster.load.shards[shard].bytes);
+      if (knows_fluctuation)
+        cluster.load.shards[shard].fluctuation = histories[shard].fluctuation(now);
+    }
+    if (now > Instant(1min)) moves += plan_moves(cluster.registry, cluster.load).size();
+    cluster.settle();
+  }
+  return moves;
+}
+
+TEST(Moves, ComeToRestUnderASteadyLoad) {
+  for (uint64_t seed = 1; seed <= 3; ++seed)
+    EXPECT_LE(moves_under_steady_load(seed, true), 2U) << "seed " << seed;
+  EXPECT_GT(moves_under_steady_load(1, false), 100U) << "the load would cause moves";
+}
+
+TEST(Moves, ALastingDifferenceIsEvenedOutAlthoughSizesFluctuate) {
+  MovingCluster cluster(6, 64);
+  cluster.registry.balance = Registry::Balance::kOn;
+  for (size_t shard = 0; shard < 64; ++shard) {
+    const bool is_large = cluster.registry.shards[shard].holders.contains(NodeId(1));
+    cluster.load.shards[shard] = {true, is_large ? 2 * kGiB : kGiB, 0, kGiB / 100};
+  }
+  ASSERT_GT(spread_of_bytes(cluster), 0.2);
+  cluster.settle();
+  EXPECT_LE(spread_of_bytes(cluster), 0.06);
+}
+
+TEST(SizeHistoryTest, GrowthCountsBrieflyAndAFallForLong) {
+  SizeHistory history;
+  EXPECT_EQ(history.fluctuation(Instant(1s)), 0U);
+  history.note(Instant(1s), 100);
+  history.note(Instant(6s), 500);
+  EXPECT_EQ(history.fluctuation(Instant(20s)), 400U);
+  EXPECT_EQ(history.fluctuation(Instant(40s)), 0U);
+  history.note(Instant(1min), 450);
+  history.note(Instant(2min), 430);
+  EXPECT_EQ(history.fluctuation(Instant(30min)), 70U);
+  EXPECT_EQ(history.fluctuation(Instant(62min)), 0U);
 }
 
 TEST(Moves, AGrownClusterHasFewPairsOfNodesThatShareAShard) {
