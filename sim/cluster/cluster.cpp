@@ -139,6 +139,9 @@ void Cluster::reached(uint32_t node, std::string_view probe) {
   // The code says that this branch cannot be reached.
   if (probe.starts_with("never."))
     verdict_.safety("never", fmt::format("node {}: {}", node, probe));
+  // That stops the whole node for as long as its disk hangs. RocksDB does it when it is closed.
+  if (probe == "sim.reactor_wrote" && takes_commands(node))
+    verdict_.safety("never", fmt::format("a reactor of node {} has changed a file", node));
   const auto claim = std::find_if(kClaims.begin(), kClaims.end(),
                                   [&](const auto& each) { return each.first == probe; });
   if (claim == kClaims.end() || !observed_) return;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "node/parts.h"
 #include "sim/check/stored_bodies.h"
 
 namespace drumlin::sim {
@@ -131,7 +132,17 @@ bool DriveFaults::strike_drive(const Fault& fault, uint32_t bay, const DevicePtr
       });
       return true;
     case FaultKind::kDriveError:
-      fail_once(fault, device);
+      switch (static_cast<DriveErrorForm>(fault.d)) {
+        case DriveErrorForm::kOnce:
+          fail_once(fault, device);
+          break;
+        case DriveErrorForm::kReadOnly:
+          turn_read_only(fault, device);
+          break;
+        case DriveErrorForm::kNoDescriptors:
+          lack_a_descriptor(fault, device);
+          break;
+      }
       return true;
     case FaultKind::kDriveStall:
       stall(fault, device);
@@ -173,6 +184,71 @@ void DriveFaults::fail_once(const Fault& fault, const DevicePtr& device) {
     if (ended_ || !counts || --left != 0) return Status();
     lose_files(node, disk);
     return Status(Code::kIo, "input/output error");
+  });
+}
+
+// As ext4 does after an error. Its directories can still be synced, if they have no changes.
+void DriveFaults::turn_read_only(const Fault& fault, const DevicePtr& device) {
+  constexpr int64_t kReadOnlyMs = 5000;
+  constexpr int64_t kCheckAfterMs = 2000;
+  SimDisk& disk = device->disk;
+  const auto repaired = std::make_shared<bool>(false);
+  disk.set_fault_hook([this, weak = std::weak_ptr(device), repaired, node = fault.a,
+                       left = fault.c](const IoCall& call) mutable {
+    if (ended_ || *repaired || !changes_the_disk(call.kind) || --left > 0) return Status();
+    const DevicePtr failing = weak.lock();
+    lose_files(node, failing->disk);
+    if (left == 0) {
+      later(kCheckAfterMs, [this, node, failing] { check_still_served(node, failing); });
+      later(kReadOnlyMs, [repaired] { *repaired = true; });
+    }
+    return Status(Code::kPermissionDenied, "read-only file system");
+  });
+}
+
+void DriveFaults::check_still_served(uint32_t node, const DevicePtr& device) {
+  const auto label = label_on(device->disk);
+  if (ended_ || !label || !cluster_.takes_commands(node)) return;
+  node::Node::Parts& parts = cluster_.node(node)->parts();
+  // Any other fault of the drive excuses the node, and so does an operator's command.
+  const auto should_serve = [this, node, device, &parts, id = label->id,
+                             removals = device->removals] {
+    const auto has_failed = [&](const drives::DrivePtr& drive) {
+      return drive->id == id && drive->state() == drives::DriveEntry::State::kFailed &&
+             cluster_.machine(node).drives().at(drive->path) == device;
+    };
+    return !device->broken && device->removals == removals && device->stalled_until == Instant() &&
+           cluster_.takes_commands(node) && replica::has_last_copy(*parts.services) &&
+           std::ranges::any_of(parts.data->drives->all(), has_failed);
+  };
+  for (const StoredFile& file : body_files_on(device->disk)) {
+    const drives::FileId id = file.id;
+    const auto bodies = id.is_copy() ? ShardBodies::of(cluster_, id.shard) : std::nullopt;
+    if (!should_serve() || !bodies || !bodies->live.contains(id.body)) continue;
+    const auto content = bodies->content_of(id);
+    if (!content || !parts.replicas->holds(id.shard) || !read_intact(device->disk, id, *content))
+      continue;
+    cluster_.machine(node).runtime().spawn("read-only drive", [=, this, &parts] {
+      const auto read = parts.replicas->chunk_store().read({id.shard, id.body, 0}, 0, 1);
+      if (!should_serve() || !read_intact(device->disk, id, *content)) return;
+      cluster_.verdict().evaluated("read_only");
+      if (!read.is(replica::kOnAbsentDrive)) return;
+      cluster_.verdict().safety(
+          "read_only",
+          fmt::format("node {} does not serve {}, which its read-only drive has", node, id.path()));
+    });
+    return;
+  }
+}
+
+// A directory is opened for its sync.
+void DriveFaults::lack_a_descriptor(const Fault& fault, const DevicePtr& device) {
+  device->disk.set_fault_hook([this, node = fault.a, left = fault.c](const IoCall& call) mutable {
+    const bool counts =
+        call.kind == IoKind::kOpen || call.kind == IoKind::kList || call.kind == IoKind::kSyncDir;
+    if (ended_ || !counts || --left != 0) return Status();
+    trouble(node);
+    return Status(Code::kExhausted, "too many open files");
   });
 }
 

@@ -1,5 +1,7 @@
 // DriveFaults: the faults of a plan that strike data drives and body files. Each tells the cluster
 // which files it may have taken.
+//
+// Violation ("read_only"): a node with the last copies does not serve those of a read-only drive.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +39,9 @@ class DriveFaults {
   bool rot(const Fault& fault);
   bool all_bodies_readable();
   void fail_once(const Fault& fault, const DevicePtr& device);
+  void turn_read_only(const Fault& fault, const DevicePtr& device);
+  void check_still_served(uint32_t node, const DevicePtr& device);
+  void lack_a_descriptor(const Fault& fault, const DevicePtr& device);
   void stall(const Fault& fault, const DevicePtr& device);
   void roll_back(const Fault& fault, uint32_t bay, const DevicePtr& device);
   void insert_empty(uint32_t node, uint32_t bay);

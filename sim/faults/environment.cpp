@@ -133,7 +133,8 @@ bool EnvironmentFaults::strike_disk(const Fault& fault, Machine& machine) {
       return true;
     }
     case FaultKind::kStall:
-      machine.disk().stall_until(world_.now() + ms(fault.b));
+      machine.disk().stall_until(world_.now() + ms(fault.b), /*only_changes=*/fault.c != 0);
+      hangs_.watch(fault.a);
       return true;
     case FaultKind::kRot:
       fault.d == 0 ? rot(machine, fault) : file_loss_.strike(fault);

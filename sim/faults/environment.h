@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "sim/check/hang_checker.h"
 #include "sim/cluster/cluster.h"
 #include "sim/faults/file_loss.h"
 #include "sim/plan/plan.h"
@@ -49,6 +50,7 @@ class EnvironmentFaults {
   const Plan& plan_;
   Cluster& cluster_;
   FileLoss file_loss_{world_, plan_, cluster_};
+  HangChecker hangs_{world_, plan_, cluster_};
   bool rotten_twins_ = false;  // a file with two copies, or with copies inside, was hit
   Rng clocks_;
   bool clocks_corrected_ = false;

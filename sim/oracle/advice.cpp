@@ -21,6 +21,7 @@ std::optional<AdminCommand::Request> AdminCommand::request() const {
     options += "&" + flag.substr(2);
   if (name == "repair") return Request{"POST", "/v1/verify?repair"};
   if (name == "verify") return Request{"POST", options.empty() ? "/v1/verify" : "/v1/verify?deep"};
+  if (name == "balance" && arguments.empty()) return Request{"POST", "/v1/cluster/balance"};
   if (arguments.empty()) return std::nullopt;
   const std::string& first = arguments.front();
   if (name == "drain" || name == "resume")

@@ -178,6 +178,7 @@ void AdvisedOperator::follow(ApiClient& client, uint32_t asked, const Condition&
   for (const AdminCommand& command : commands_in(condition.next)) {
     if (condition.id == "host_shared" && may_end_ != nullptr && may_end_() && command.request())
       run(client, asked, command);
+    if (condition.id == "zones_ignored") run(client, asked, command);
   }
   if (mentions(condition.next, "lost for good")) give_up_nodes(client, asked, condition.next);
   for (const NodeId id : condition.nodes) {

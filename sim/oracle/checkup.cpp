@@ -212,6 +212,7 @@ class Examination {
       zones.insert(registry.nodes.at(node).zone);
     must("two_zones", zones.size() == 2);
     may("zone_vital", zones.size() > 2);
+    may("zones_ignored", zones.size() > 2 && registry.balance != placement::Registry::Balance::kOn);
     must("coding_degraded", truth_.coded(self()).degraded > 0);
     may("coding_degraded", some_away && !truth_.knows_bodies());
     const bool some_leave = registry.active().size() < registry.nodes.size();

@@ -210,7 +210,7 @@ class CapacityDrawer {
     Fault fault{at, kind, between(1, plan_.nodes), between(1, std::max(1U, plan_.drives)),
                 rng_.chance(1, 3) ? between(6000, 10'000) : log(100, 3000)};
     if (kind == FaultKind::kDriveDies && rng_.chance(1, 3)) fault.c = 0;
-    if (kind == FaultKind::kDriveError) fault.c = log(1, 20);
+    if (kind == FaultKind::kDriveError) fault = {at, kind, fault.a, fault.b, log(1, 20), at % 3};
     if (kind == FaultKind::kDriveStall && rng_.chance(1, 6)) fault.c = between(33'000, 38'000);
     if (kind == FaultKind::kRemoveDrive) fault.c = rng_.chance(1, 3) ? 1 : 0;
     if (kind == FaultKind::kAddDrive) fault = {at, kind, fault.a, between(1, kMaxDrives), 0};

@@ -285,6 +285,8 @@ class FaultDrawer {
         put_on_any_node(at, kind, log(2, 100), away);
         break;
       case FaultKind::kStall:
+        put(at, kind, node(), away, away % 2);
+        break;
       case FaultKind::kPause:
       case FaultKind::kRefuse:
         put(at, kind, node(), away);

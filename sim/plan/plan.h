@@ -110,7 +110,7 @@ enum class FaultKind : uint8_t {
   kSyncError,   // unsynced pieces are each lost or kept, and the page cache shows all as clean
   kFull,        // b: KiB that it still accepts, c: duration in ms
   kSlowDisk,    // b: factor by which calls take longer, c: duration in ms
-  kStall,       // b: ms during which no call ends
+  kStall,       // b: ms during which no call ends; c: 1: reads go on
   kRot,         // a bit of stored data flips; b: which
   kImage,       // a copy of the disk is made, as it is now
   kRollback,    // the node dies; b ms later it starts on the last copy, if the others can tell
@@ -153,7 +153,7 @@ enum class FaultKind : uint8_t {
   kRecreate,    // a bucket and a user are deleted and made again while it is paused; b: 1: cut off
   // Data drives (sim/faults/drive_faults.h). a: node, b: number of the drive, from 1
   kDriveDies,      // all its calls fail; c ms later an operator inserts an empty one; 0: never
-  kDriveError,     // its c-th write or sync from now fails; an operator adds it again
+  kDriveError,     // its c-th write or sync from now fails; an operator adds it again. d: below
   kDriveStall,     // c: ms during which no job ends; see kLongStallMs
   kDriveFull,      // c: duration in ms
   kUnmount,        // c: ms during which its mount point is empty
@@ -190,6 +190,13 @@ enum class RotForm : uint8_t {
   kRemove,
   kTruncate,
   kMoveAway,  // segments return when the node has run without them, and is down again
+};
+
+// The number d of FaultKind::kDriveError.
+enum class DriveErrorForm : uint8_t {
+  kOnce,
+  kReadOnly,       // all further changes fail too, for some seconds
+  kNoDescriptors,  // instead a call that needs a descriptor gets none, and the drive is sound
 };
 
 struct Fault {

@@ -18,8 +18,11 @@ bool within(int64_t n, int64_t low, int64_t high) {
 bool has_sane_numbers(const Plan& plan, const Fault& fault) {
   constexpr int64_t kDay = 86'400'000;
   const int64_t min = fault.kind == FaultKind::kClock ? -kDay : 0;
+  const int64_t max_d = fault.kind == FaultKind::kDriveError
+                            ? static_cast<int64_t>(DriveErrorForm::kNoDescriptors)
+                            : kDay;
   return fault.at_ms <= plan.duration_ms && within(fault.b, min, kDay) &&
-         within(fault.c, min, kDay) && within(fault.d, 0, kDay);
+         within(fault.c, min, kDay) && within(fault.d, 0, max_d);
 }
 
 bool sane(const Plan& plan, const Fault& fault) {

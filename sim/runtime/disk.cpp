@@ -1,6 +1,7 @@
 #include "sim/runtime/disk.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/check.h"
 
@@ -117,6 +118,12 @@ std::string_view io_name(IoKind kind) {
   DRUMLIN_UNREACHABLE();
 }
 
+bool changes_the_disk(IoKind kind) {
+  constexpr std::array kOthers = {IoKind::kRead, IoKind::kSize,  IoKind::kOpen,
+                                  IoKind::kList, IoKind::kSpace, IoKind::kDropCache};
+  return !std::ranges::contains(kOthers, kind);
+}
+
 // The file or directory at a path, in the page cache.
 struct SimDisk::Place {
   std::shared_ptr<Inode> parent;  // null for the root
@@ -211,9 +218,10 @@ void SimDisk::set_slowdown(uint32_t factor) {
   if (factor > 1) counters_.injected("slow_disk");
 }
 
-void SimDisk::stall_until(Instant until) {
+void SimDisk::stall_until(Instant until, bool only_changes) {
   // Calls that are under way wait for the end of the longer one.
   stalled_until_ = std::max(stalled_until_, until);
+  if (!only_changes) reads_stalled_until_ = std::max(reads_stalled_until_, until);
   stall_felt_ = false;
   counters_.injected("stalled_disk");
 }
@@ -452,8 +460,8 @@ Duration SimDisk::latency(const IoCall& call, Instant now) {
     if (!slowdown_felt_) counters_.effective("slow_disk");
     slowdown_felt_ = true;
   }
-  if (now + d < stalled_until_) {
-    d = held_until() - now;
+  if (now + d < (changes_the_disk(call.kind) ? stalled_until_ : reads_stalled_until_)) {
+    d = held_until(call.kind) - now;
     if (!stall_felt_) counters_.effective("stalled_disk");
     stall_felt_ = true;
   }

@@ -60,6 +60,8 @@ enum class IoKind : uint8_t {
   kLink,
 };
 std::string_view io_name(IoKind kind);  // "disk.write"
+// False for kOpen, although some of these calls create a file.
+bool changes_the_disk(IoKind kind);
 
 struct IoCall {
   IoKind kind;
@@ -104,10 +106,12 @@ class SimDisk {
   void set_fault_hook(FaultHook hook) { fault_hook_ = std::move(hook); }
   // All calls take `factor` times as long from now on (1: normal).
   void set_slowdown(uint32_t factor);
-  // No call ends before `until`, nor before the end of an earlier stall.
-  void stall_until(Instant until);
+  // No call ends before `until`, nor before the end of an earlier stall. With `only_changes`, reads
+  // go on, as in a frozen file system.
+  void stall_until(Instant until, bool only_changes = false);
+  bool stalled(Instant now) const { return stalled_until_ > now; }
   // For later calls. Those that are under way take as long as it was to last.
-  void end_stall() { stalled_until_ = {}; }
+  void end_stall() { stalled_until_ = reads_stalled_until_ = {}; }
   // The disk accepts this many more bytes, and then is full; kNoLimit: up to its own capacity.
   static constexpr uint64_t kNoLimit = UINT64_MAX;
   void limit_free(uint64_t bytes);
@@ -160,9 +164,9 @@ class SimDisk {
   Status fault(const IoCall& call);
   Duration latency(const IoCall& call, Instant now);
   // When the present stall ends, for a call that waits for it.
-  Instant held_until() {
+  Instant held_until(IoKind kind) {
     held_until_ = std::max(held_until_, stalled_until_);
-    return stalled_until_;
+    return changes_the_disk(kind) ? stalled_until_ : reads_stalled_until_;
   }
 
  private:
@@ -182,6 +186,7 @@ class SimDisk {
   std::function<void(uint64_t)> full_hook_;
   uint32_t slowdown_ = 1;
   Instant stalled_until_{};
+  Instant reads_stalled_until_{};
   Instant held_until_{};       // the last call that a stall has delayed ends then
   bool slowdown_felt_ = true;  // whether a call has been delayed since it was set
   bool stall_felt_ = true;

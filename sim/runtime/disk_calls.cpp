@@ -61,6 +61,7 @@ class Pending final : public Event {
 
   auto run(const IoCall& call) {
     World& world = process_.world();
+    kind_ = call.kind;
     world.arm(*this, world.now() + process_.machine()->disk().latency(call, world.now()));
     (void)parked_.wait();
     world.scheduler().after_wait({kDiskSite, world.scheduler().current_name().c_str()});
@@ -69,7 +70,7 @@ class Pending final : public Event {
 
   void fire() override {
     if (process_.dead()) return;
-    const Instant held_until = process_.machine()->disk().held_until();
+    const Instant held_until = process_.machine()->disk().held_until(kind_);
     if (held_until > process_.world().now()) {
       process_.world().arm(*this, held_until);
       return;
@@ -82,6 +83,7 @@ class Pending final : public Event {
   Process& process_;
   const Body& body_;
   Parked parked_;
+  IoKind kind_ = IoKind::kRead;
   std::optional<decltype(std::declval<const Body&>()())> result_;
 };
 
@@ -100,6 +102,7 @@ struct Blocking {
   static auto call(const Target& target, const IoCall& call, const Body& body) -> decltype(body()) {
     Process& process = target.process;
     if (process.dead()) return dead();
+    if (!process.is_in_job() && changes_the_disk(call.kind)) process.probe("sim.reactor_wrote");
     process.charge(target.disk().latency(call, process.busy_until()));
     auto result = body();
     if (process.dead()) return dead();  // a dead process does not get the result of its last call

@@ -82,6 +82,7 @@ class Process final : public Runtime, private WaitObserver {
   void require_alive() const;
   // A blocking call took `d`: charged to the running offload job, else to the whole process.
   void charge(Duration d);
+  bool is_in_job() const { return job_time_ != nullptr; }
   // For checkers: disk reads by `look` take no time of the process.
   void aside(const std::function<void()>& look);
   // When the work that was charged so far will be done; now, if there is none.

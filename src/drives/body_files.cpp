@@ -114,6 +114,23 @@ Result<Blob> BodyFiles::read_cached(const FileId& id, uint32_t chunk, uint64_t f
   return bytes.ok() ? std::move(bytes) : Status(Code::kWouldBlock);
 }
 
+Result<Blob> BodyFiles::read_from_failed(const FileId& id, const Content& content, uint32_t chunk) {
+  DRUMLIN_CHECK_LT(chunk, content.crcs.size());
+  const auto read = [id, offset = content.offset_of(chunk), size = content.size_of(chunk),
+                     crc = content.crcs[chunk],
+                     buffers = buffers_](BlockingDisk& disk) -> Result<Blob> {
+    DRUMLIN_ASSIGN(std::shared_ptr<BlockingFile> file, disk.open(id.path(), OpenMode::kRead));
+    return FileReader(std::move(file), std::nullopt).read_expected(offset, size, crc, buffers);
+  };
+  for (const std::shared_ptr<DriveQueue>& drive : drives_.mount_failed()) {
+    Result<Blob> bytes = drive->run(read);
+    if (!bytes.ok()) continue;
+    runtime_.probe("drives.failed_drive_read");
+    return bytes;
+  }
+  return Status(Code::kNotFound, "no failed drive has " + id.path());
+}
+
 Result<Blob> BodyFiles::read_expected(const OpenBodyFile& file, const Content& content,
                                       uint32_t chunk) {
   return run_on(file.drive, [reader = file.reader, offset = content.offset_of(chunk),

@@ -63,6 +63,9 @@ class BodyFiles {
   // The same if the file is open and the bytes are in the page cache; else kWouldBlock. For any
   // thread. Does not yield.
   Result<Blob> read_cached(const FileId& id, uint32_t chunk, uint64_t first, uint64_t count);
+  // A whole chunk from a drive that has failed, if DriveSet::mount_failed() gives one that has it
+  // with this content. The bytes are right, but prove nothing about what is stored. kNotFound.
+  Result<Blob> read_from_failed(const FileId& id, const Content& content, uint32_t chunk);
   // Removes the partial and the complete file from all usable drives.
   Status remove(const DeletionProof& proof);
 
@@ -116,11 +119,13 @@ class BodyFiles {
   Status reopen_partial(Entry& entry);
   Status begin_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint64_t room);
   Status move_partial(Entry& entry, const FileId& id);
+  Status copy_partial(Entry& entry, const FileId& id);
   Status create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
                         const DrivePtr& drive);
   Status write_to(Entry& entry, const FileId& id, uint32_t chunk_bytes, uint32_t number,
                   uint32_t crc, const Blob& bytes);
-  void discard(Entry& entry, const FileId& id);
+  void discard(Entry& entry);
+  static void remove_partial(const Partial& partial);
   Status rewrite(Entry& entry, const FileId& id, const Content& content, const OpenBodyFile& former,
                  const Source& source);
   Status seal(Entry& entry, const FileId& id, const Content& content);

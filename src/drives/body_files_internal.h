@@ -48,6 +48,7 @@ struct BodyFiles::Entry {
   Mutex changing;
   WaitGroup writes;
   PartialPtr partial;
+  PartialPtr moving;  // while it is copied to another drive, unless a new file has taken its name
   std::vector<FileId> siblings;            // see write()
   const DriveEntry* opening_on = nullptr;  // while the partial file is being created
   // Odd while the complete file is being replaced or removed. A file that was opened under another

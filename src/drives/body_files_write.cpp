@@ -79,6 +79,7 @@ Status BodyFiles::begin_partial(Entry& entry, const FileId& id, uint32_t chunk_b
 Status BodyFiles::create_partial(Entry& entry, const FileId& id, uint32_t chunk_bytes,
                                  const DrivePtr& drive) {
   DRUMLIN_TRY(prepare(drive, id.shard));
+  if (entry.moving != nullptr && entry.moving->drive == drive) entry.moving.reset();
   const auto file =
       run_on(drive, [id](BlockingDisk& disk) -> Result<std::shared_ptr<BlockingFile>> {
         // A new file, because writes to a discarded one may still be in progress.
@@ -101,10 +102,12 @@ Status BodyFiles::create_partial(Entry& entry, const FileId& id, uint32_t chunk_
 }
 
 // REQUIRES: entry.changing is held.
-void BodyFiles::discard(Entry& entry, const FileId& id) {
-  const PartialPtr partial = std::exchange(entry.partial, nullptr);
-  if (partial == nullptr) return;
-  run_on(partial->drive, [id](BlockingDisk& disk) {
+void BodyFiles::discard(Entry& entry) {
+  if (const PartialPtr partial = std::exchange(entry.partial, nullptr)) remove_partial(*partial);
+}
+
+void BodyFiles::remove_partial(const Partial& partial) {
+  run_on(partial.drive, [id = partial.id](BlockingDisk& disk) {
     return disk.remove(partial_path(id));
   }).ignore();  // list() removes leftovers
 }
@@ -187,7 +190,7 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
     if (entry->partial != nullptr && (moves > 0 || entry->partial == partial)) {
       const Status moved = move_partial(*entry, id);
       // Fragments that are written together must not all wait for each other's space.
-      if (moved.is(Code::kNoSpace) && !id.is_copy()) discard(*entry, id);
+      if (moved.is(Code::kNoSpace) && !id.is_copy()) discard(*entry);
       DRUMLIN_TRY(moved);
     }
     if (entry->partial == nullptr) return {Code::kUnavailable, "the partial file was given up"};
@@ -197,9 +200,24 @@ Status BodyFiles::write(const FileId& id, uint32_t chunk_bytes, uint32_t number,
 }
 
 // The size of an upload is not known when its drive is chosen, so the file may outgrow the drive.
-// Chunks that cannot be copied are fetched again. REQUIRES: entry.changing is held, and there is a
-// partial file.
+// The former file stays if no other drive takes its chunks. REQUIRES: entry.changing is held, and
+// there is a partial file.
 Status BodyFiles::move_partial(Entry& entry, const FileId& id) {
+  entry.moving = entry.partial;
+  Status copied = copy_partial(entry, id);
+  const PartialPtr former = std::exchange(entry.moving, nullptr);
+  if (former == nullptr || former == entry.partial) return copied;
+  if (copied.ok()) {
+    remove_partial(*former);
+    return copied;
+  }
+  discard(entry);
+  if (former->drive->usable()) entry.partial = former;
+  return copied;
+}
+
+// Makes a copy of the partial file take its place. Chunks that cannot be read are fetched again.
+Status BodyFiles::copy_partial(Entry& entry, const FileId& id) {
   const PartialPtr former = entry.partial;
   const uint32_t chunk_bytes = former->chunk_bytes;
   const uint64_t room = (former->chunks.size() + 1) * uint64_t{chunk_bytes};
@@ -208,7 +226,8 @@ Status BodyFiles::move_partial(Entry& entry, const FileId& id) {
     DRUMLIN_ASSIGN(const DrivePtr other, drives_.choose(id, room));
     if (moves == 0 && other == former->drive) return {};  // it has room again
     runtime_.probe("drives.partial_file_moved");
-    discard(entry, id);  // the open file can still be read
+    if (entry.partial == former) entry.partial.reset();
+    discard(entry);
     moved = begin_partial(entry, id, chunk_bytes, room);
     for (const auto& [number, chunk] : std::map(former->chunks)) {
       if (!moved.ok()) break;
@@ -248,6 +267,8 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
       });
   ++entry.generation;
   cache_.take(id);
+  // The file may have its name without a sync of the directory, as when descriptors have run out.
+  if (!sealed.ok()) partial->drive->prepared.erase(id.shard);
   if (sealed.is(Code::kNoSpace)) return sealed;
   entry.partial.reset();
   if (sealed.is(Code::kNotFound))
@@ -265,7 +286,7 @@ Status BodyFiles::seal(Entry& entry, const FileId& id, const Content& content) {
 Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content,
                           const OpenBodyFile& former, const Source& source) {
   DRUMLIN_TRY(reopen_partial(entry));
-  if (entry.partial && entry.partial->chunk_bytes != content.chunk_bytes) discard(entry, id);
+  if (entry.partial && entry.partial->chunk_bytes != content.chunk_bytes) discard(entry);
   for (uint32_t number = 0; number < content.crcs.size(); ++number) {
     if (entry.partial && entry.partial->has(content, number)) continue;
     Result<Blob> bytes = Status(Code::kNotFound, "it has not arrived");
@@ -287,7 +308,7 @@ Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content
       written = move_partial(entry, id);
       if (written.ok()) written = write_chunk();
     }
-    if (written.is(Code::kNoSpace) && former.reader != nullptr) discard(entry, id);
+    if (written.is(Code::kNoSpace) && former.reader != nullptr) discard(entry);
     DRUMLIN_TRY(written);
   }
   if (!entry.partial || !entry.partial->has_all(content))
@@ -314,7 +335,7 @@ Status BodyFiles::finish(const FileId& id, const Content& content, const Source&
   const bool sound = found.ok() && !damaged_.contains(id) && former.reader->trailer() &&
                      former.reader->trailer()->content == content;
   if (!sound) return rewrite(*entry, id, content, former, source);
-  discard(*entry, id);
+  discard(*entry);
   DRUMLIN_TRY(prepare(former.drive, id.shard));
   return former.drive->usable() ? Status() : Status(Code::kUnavailable, "the drive is not in use");
 }
@@ -339,7 +360,7 @@ Status BodyFiles::remove(const DeletionProof& proof) {
   const Use entry(*this, id);
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
-  discard(*entry, id);
+  discard(*entry);
   for (const DrivePtr& drive : drives_.ranked(id))
     DRUMLIN_TRY(unlink(*entry, drive, proof));
   damaged_.erase(id);
@@ -359,11 +380,11 @@ void BodyFiles::close_partial(const FileId& id) {
   // A late chunk of a complete body begins a partial file that is never finished.
   const Result<OpenBodyFile> complete = open(id);
   if (complete.ok() && complete->reader->trailer() && !damaged_.contains(id))
-    return discard(*entry, id);
+    return discard(*entry);
   // A descriptor that is opened later may not learn that one of these writes has failed.
   const Status synced = run_on(
       partial->drive, [file = partial->file](BlockingDisk& /*disk*/) { return file->sync(); });
-  if (!drives_.judge(partial->drive, synced).ok()) return discard(*entry, id);
+  if (!drives_.judge(partial->drive, synced).ok()) return discard(*entry);
   partial->file.reset();
 }
 
@@ -395,7 +416,7 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
   if (!drives_.is_leaving(*file.drive))
     return {Code::kCorrupt, "no other drive has the file intact"};
   if (!leaving.reader->trailer()) return {Code::kCorrupt, "the trailer is damaged"};
-  if (entry->partial && entry->partial->drive == file.drive) discard(*entry, id);
+  if (entry->partial && entry->partial->drive == file.drive) discard(*entry);
   DRUMLIN_ASSIGN(const DrivePtr target, drives_.choose(id, file.bytes));
   if (target == file.drive) return {Code::kNoSpace, "no other drive has room"};
   runtime_.probe("drives.file_moved");

@@ -11,6 +11,9 @@
 //   fragment                           a majority of the voters; for a stray, the leader
 //   file that another drive has too    that drive, after the whole file was read there
 //   copy of a history that is given up the operator
+//
+// A partial file needs no witness, because it never counts as stored. It goes when its body is
+// complete or deleted, when a write to it fails, and after a restart, which forgets its checksums.
 #pragma once
 
 #include <optional>

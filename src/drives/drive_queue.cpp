@@ -57,6 +57,7 @@ Status DriveQueue::submit(Job job, Length length) {
     self->drive_->run([&] { job(*self->drive_); });
     self->started_.erase(started);
     --self->jobs_;
+    ++self->finished_;
     self->turns_.notify_one();
     self->long_jobs_ -= is_long;
     if (is_long != 0) self->long_turns_.notify_one();

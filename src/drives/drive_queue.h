@@ -42,6 +42,7 @@ class DriveQueue : public std::enable_shared_from_this<DriveQueue> {
   bool unresponsive() const { return unresponsive_; }
   // The age of the oldest running job, in ticks, without the allowance of a long one.
   uint64_t oldest_job() const;
+  uint64_t finished_jobs() const { return finished_; }
   size_t jobs() const { return jobs_; }  // waiting and running
 
  private:
@@ -58,6 +59,7 @@ class DriveQueue : public std::enable_shared_from_this<DriveQueue> {
   std::multiset<uint64_t> started_;                  // from when each running job ages
   uint64_t ticks_ = 0;
   uint64_t submitted_ = 0;
+  uint64_t finished_ = 0;
   size_t jobs_ = 0;
   size_t long_jobs_ = 0;  // that run, or wait only for a thread
   bool unresponsive_ = false;

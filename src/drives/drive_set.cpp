@@ -216,6 +216,7 @@ void DriveSet::watch(const DrivePtr& drive) {
 
 void DriveSet::run(Cancellation& stop) {
   for (uint64_t ticks = 1; runtime_.sleep_for(kTick, &stop).ok(); ++ticks) {
+    drives_[0]->queue->tick(kUnresponsiveTicks);
     if (drives_.size() == 1 && queue_at_.empty()) continue;
     tick();
     for (const DrivePtr& drive : drives_) {
@@ -232,8 +233,10 @@ void DriveSet::run(Cancellation& stop) {
 
 void DriveSet::tick() {
   std::vector<State> before;
-  for (const DrivePtr& drive : drives_)
+  for (const DrivePtr& drive : drives_) {
     before.push_back(drive->state());
+    if (drive->read_ticks > 0 && --drive->read_ticks == 0) drive->read_queue.reset();
+  }
   const bool awaited = awaits_drive();
   const uint64_t max_ticks = options_.has_last_copies() ? kLostTicks : kUnresponsiveTicks;
   std::erase_if(queue_at_, [](const auto& each) { return each.second.expired(); });

@@ -5,7 +5,8 @@
 // data drives it gets files only if none of them can, and only until it is half full (further
 // while the last data drive drains); they are moved later. A data drive that fails, stalls or is
 // missing is left out, and the node keeps running. Nothing on such a drive counts as stored,
-// and nothing as lost, until an operator gives the drive up.
+// and nothing as lost, until an operator gives the drive up. If the node has the last copies, a
+// failed drive is still read, because a file system that has turned read-only has all its files.
 //
 // There is no index of files. Each file ranks the drives by a hash that is weighted by their sizes.
 // It is written to one of the first, and looked for in that order.
@@ -52,6 +53,9 @@ struct DriveEntry {
   // By shard, as of its last listing: the paths that this process may not read, up to a limit.
   std::map<uint32_t, std::vector<std::string>> forbidden = {};
   uint64_t other_node = 0;  // of a missing drive: the label at its path is of that node; 0: of none
+  // Of a failed drive: see DriveSet::mount_failed().
+  std::shared_ptr<DriveQueue> read_queue = nullptr;
+  uint64_t read_ticks = 0;  // until it is unmounted, or until the next attempt to mount it
 
   bool is_system() const { return path.empty(); }
   State state() const;
@@ -90,6 +94,10 @@ class DriveSet {
   bool has_data_drives() const;
   // The usable drives, in the order in which to look for the file.
   std::vector<DrivePtr> ranked(const FileId& id) const;
+  // The failed drives that can be mounted, for reading only. None unless the node has the last
+  // copies: other nodes are a better source than a drive that may take seconds for each error. A
+  // drive is released soon after its last use, so that an operator can unmount it. Yields.
+  std::vector<std::shared_ptr<DriveQueue>> mount_failed();
   // The drive for a new file. kNoSpace: none has room. The room of a system drive without data
   // drives is the caller's affair. `avoided`: are chosen only if no other data drive can be.
   Result<DrivePtr> choose(const FileId& id, uint64_t bytes,
@@ -155,6 +163,7 @@ class DriveSet {
   Status attach(const std::string& path, Accept accept, const CheckFiles& adopt = {});
   Status label(Mounted& mounted, const std::string& path);
   Status take_over(Mounted& mounted, const std::string& path, const CheckFiles& check);
+  Status attach_failed(const DrivePtr& drive, const CheckFiles& adopt);
   void note_unusable(const std::string& path, const Status& why);
   void tick();
   void watch(const DrivePtr& drive);
@@ -171,6 +180,7 @@ class DriveSet {
   std::map<std::string, std::weak_ptr<DriveQueue>> queue_at_;
   std::function<void()> on_change_;
   Mutex recording_;
+  Mutex mounting_failed_;
   uint64_t changes_ = 0;
   bool opened_ = false;
   bool table_outdated_ = false;  // its last write has failed, and is repeated

@@ -14,6 +14,10 @@ namespace {
 
 using State = DriveEntry::State;
 
+constexpr uint64_t kTicksAfterARead = 5;  // of a failed drive
+constexpr Duration kLastReadTime = 2s;
+constexpr Duration kLastReadPoll = 10ms;
+
 Status refusal(std::string message) {
   return {Code::kFailedPrecondition, std::move(message)};
 }
@@ -22,6 +26,18 @@ std::string without_last_slashes(std::string_view path) {
   while (path.size() > 1 && path.ends_with('/'))
     path.remove_suffix(1);
   return std::string(path);
+}
+
+// A drive that is still read-only would only fail again. One that is full does not.
+Status check_writable(DriveQueue& drive, const std::string& path) {
+  const Status written = drive.run([](BlockingDisk& disk) -> Status {
+    // Named like the label, so that a leftover does not make the directory look used.
+    const std::string name = std::string(kLabelFile) + ".trial";
+    DRUMLIN_TRY(disk.open(name, OpenMode::kCreate).status());
+    return disk.remove(name);
+  });
+  if (written.is(Code::kNoSpace)) return {};
+  return written.with_context(path + " cannot be written");
 }
 
 }  // namespace
@@ -62,7 +78,8 @@ DriveSet::DriveSet(Runtime& runtime, observe::Observer observer, Options options
     : runtime_(runtime),
       observer_(observer),
       options_(std::move(options)),
-      recording_(runtime.scheduler(), runtime.clock()) {}
+      recording_(runtime.scheduler(), runtime.clock()),
+      mounting_failed_(runtime.scheduler(), runtime.clock()) {}
 
 Result<std::unique_ptr<DriveSet>> DriveSet::open(Runtime& runtime, observe::Observer observer,
                                                  Options options) {
@@ -247,6 +264,11 @@ Status DriveSet::attach(const std::string& path, Accept accept, const CheckFiles
         path, mounted.label->node));
   }
   const Label found = mounted.label.value();
+  const auto has_failed = [&](const DrivePtr& drive) {
+    return has_id(drive) && drive->state() == State::kFailed;
+  };
+  if (accept == Accept::kEmpty && std::ranges::any_of(drives_, has_failed))
+    DRUMLIN_TRY(check_writable(*mounted.queue, path));
   const auto known = std::ranges::find_if(drives_, has_id);
   const bool added = known == drives_.end();
   if (added && accept == Accept::kListed) {
@@ -276,6 +298,37 @@ Status DriveSet::attach(const std::string& path, Accept accept, const CheckFiles
   changed();
   if (opened_ && (moved || had_failed)) record();
   return {};
+}
+
+std::vector<std::shared_ptr<DriveQueue>> DriveSet::mount_failed() {
+  std::vector<std::shared_ptr<DriveQueue>> out;
+  for (const DrivePtr& drive : std::vector(drives_)) {
+    if (drive->state() != State::kFailed || !options_.has_last_copies()) continue;
+    const Mutex::Guard guard(mounting_failed_);
+    if (drive->read_ticks == 0 && queue_at_[drive->path].expired()) {
+      const Result<Mounted> mounted = mount(std::string(drive->path));
+      if (drive->state() != State::kFailed || !std::ranges::contains(drives_, drive)) continue;
+      if (mounted.ok() && mounted->label.value_or(Label()).id == drive->id)
+        drive->read_queue = mounted->queue;
+      drive->read_ticks = kTicksAfterARead;
+    }
+    if (drive->read_queue == nullptr) continue;
+    drive->read_ticks = kTicksAfterARead;
+    out.push_back(drive->read_queue);
+  }
+  return out;
+}
+
+// Takes the directory of a failed drive away from its readers, and uses what is mounted there.
+Status DriveSet::attach_failed(const DrivePtr& drive, const CheckFiles& adopt) {
+  const Mutex::Guard guard(mounting_failed_);
+  const std::string path = drive->path;
+  const bool was_read = std::exchange(drive->read_queue, nullptr) != nullptr;
+  drive->read_ticks = 0;
+  const Instant deadline = after(runtime_.clock(), kLastReadTime);
+  while (was_read && !queue_at_[path].expired() && runtime_.clock().now() < deadline)
+    runtime_.sleep_for(kLastReadPoll).ignore();
+  return attach(path, Accept::kEmpty, adopt);
 }
 
 // Keeps the reason for operators.
@@ -311,7 +364,11 @@ Status DriveSet::add(const std::string& given, const CheckFiles& adopt) {
   const auto in_use = std::ranges::find_if(
       drives_, [&](const DrivePtr& drive) { return drive->path == path && drive->usable(); });
   if (in_use == drives_.end()) {
-    const Status attached = attach(path, Accept::kEmpty, adopt);
+    const auto failed = std::ranges::find_if(drives_, [&](const DrivePtr& drive) {
+      return drive->path == path && drive->state() == State::kFailed;
+    });
+    const Status attached = failed == drives_.end() ? attach(path, Accept::kEmpty, adopt)
+                                                    : attach_failed(DrivePtr(*failed), adopt);
     if (attached.ok()) return check_recorded();
     if (attached.is(Code::kUnavailable)) return attached;
     return refusal(attached.message() +
@@ -360,6 +417,7 @@ void DriveSet::emptied(const DrivePtr& drive) {
 // The label goes first: a directory with this node's label would be used again at the next start.
 void DriveSet::forget(const DrivePtr& drive) {
   const std::shared_ptr<DriveQueue> queue = std::exchange(drive->queue, nullptr);
+  drive->read_queue.reset();
   std::erase(drives_, drive);
   changed();
   if (queue != nullptr) {

@@ -69,7 +69,7 @@ ReplicaSet::~ReplicaSet() = default;
 
 Status ReplicaSet::open(RecoveredLogs& logs) {
   services_.wal.allow_growth(false);  // until the free space is known
-  if (services_.files != nullptr) time_recorder_.load();
+  if (services_.files != nullptr) DRUMLIN_TRY(time_recorder_.load());
   DRUMLIN_ASSIGN(groups_, open_groups(services_, static_cast<Loop&>(*this), voters_, logs));
   services_.wal.set_on_durable([this](Lsn lsn) { wal_durable(lsn); });
   services_.hard_states.set_on_durable([this](GroupId group, wal::HardStateStore::Slot slot) {
@@ -330,14 +330,32 @@ LogIndex ReplicaSet::applied(uint32_t shard) const {
   return term(shard) == Term() ? LogIndex() : groups_.at(GroupId(shard))->applied();
 }
 
+// Raft compares a follower with what was committed an election timeout ago. A new leader does not
+// know that yet, so there a follower must have all that is committed now.
+raft::Nodes ReplicaSet::complete_replicas(const Group& group) const {
+  const raft::Raft& core = group.core();
+  const bool is_new = core.copies() == 0;
+  if (core.role() != raft::Role::kLeader || (is_new && !core.committed_members())) return {};
+  raft::Nodes out;
+  if (core.is_complete(services_.options.self)) out.insert(services_.options.self);
+  for (const auto& [node, progress] : core.progress()) {
+    if (core.is_complete(node) && !progress.sending_state && services_.nodes.connected(node) &&
+        (!is_new || progress.match >= core.commit())) {
+      out.insert(node);
+    }
+  }
+  return out;
+}
+
 std::vector<ShardStatus> ReplicaSet::status() const {
   std::vector<ShardStatus> out;
   for (const auto& [id, group] : groups_) {
     if (!group->life().held()) continue;
     const raft::Raft& core = group->core();
+    const size_t copies = core.copies() != 0 ? core.copies() : complete_replicas(*group).size();
     out.push_back(ShardStatus{
         static_cast<uint32_t>(id.value()), core.role(), core.leader(), core.term(), core.commit(),
-        group->applied(), core.durable(), core.last_index(), group->life().loss(), core.copies(),
+        group->applied(), core.durable(), core.last_index(), group->life().loss(), copies,
         core.members().all().size(), group->applier().level(), group->migrator().pending(),
         group->is_down(), group->life().sound()});
   }

@@ -134,6 +134,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   TimeRange time_range(const Clock& clock) const override {
     return clocks_.range(clock, cluster_time(clock));
   }
+  WallTime time_without_last_step(const Clock& clock) const override {
+    return clocks_.without_last_step(clock, cluster_time(clock));
+  }
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline) override {
     return requests_.propose(shard, std::move(command), deadline);
   }
@@ -150,6 +153,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
 
   // Of the shards that this node holds.
   std::vector<ShardStatus> status() const;
+  // The replicas that answer and have all but the newest entries. Empty: this node does not lead
+  // the shard, or has only just been elected.
+  raft::Nodes complete_replicas(const Group& group) const;
   // Vacant ones too. Null if there is no such shard, or before open().
   Group* group(uint32_t shard);
   const Groups& groups() const { return groups_; }
@@ -185,6 +191,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Verifier& verifier() { return verifier_; }
   const ClusterTime* clocks() const override { return &clocks_; }
   const Space& space() const { return space_; }
+  const DiskHealth& disk_health() const { return health_; }
   // Also runs at intervals. Yields.
   Status look_at_disk() { return space_.look(); }
   // The kv has work for Compaction, which tidies it. Does not yield.

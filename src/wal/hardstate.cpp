@@ -149,6 +149,7 @@ struct HardStateStore::State {
   std::function<void(GroupId, Slot)> on_durable;
   WaitQueue work;
   WaitQueue ended;
+  bool writing = false;
   bool closing = false;
   bool abandoned = false;
   bool done = false;
@@ -283,7 +284,9 @@ Status HardStateStore::State::repair(size_t which, const Copy& copy) {
 void HardStateStore::State::run() {
   while (!abandoned) {
     if (!pending.empty()) {
+      writing = true;
       write(std::exchange(pending, {}));
+      writing = false;
     } else if (closing) {
       break;
     } else {
@@ -347,6 +350,10 @@ uint64_t HardStateStore::changes() const {
   for (const auto& value : state_->values)
     sum += value.sequence;
   return sum;
+}
+
+bool HardStateStore::is_writing() const {
+  return state_->writing;
 }
 
 void HardStateStore::put(GroupId group, Slot slot) {

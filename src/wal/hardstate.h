@@ -53,6 +53,8 @@ class HardStateStore {
   Slot get(GroupId group) const;
   // Durable changes of all slots over the files' life: only grows. Does not yield.
   uint64_t changes() const;
+  // Whether a write is in progress. Does not yield.
+  bool is_writing() const;
   // Queues; never yields. Supersedes an earlier put that is not being written yet (whose callback
   // then never comes).
   void put(GroupId group, Slot slot);

@@ -19,9 +19,9 @@ from collections.abc import Callable
 
 import botocore.exceptions
 from support.damage import flip, flip_largest_table
+from support.faults import WithPreloadedFaults
 from support.files import KIB, body_files, is_fragment
 from support.grown import InstalledNode, WithGrown, section
-from support.health import WithHealth
 from support.world import cluster
 
 from growing import PATIENCE_S, admin, await_rest, view, wait_until  # isort: skip
@@ -40,25 +40,7 @@ def is_intact(node: InstalledNode) -> bool:
     return admin(node, "verify", "--deep", check=False).returncode == 0
 
 
-class WithFaults(WithGrown, WithHealth):
-    """Nodes that are started after use_faults() obey the files that faults.c describes."""
-
-    def use_faults(self, node: InstalledNode) -> pathlib.Path:
-        faults = pathlib.Path(node.data + "-faults")
-        faults.mkdir()
-        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "faults.c")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", faults / "faults.so", source], check=True)
-        start = node.start
-
-        def start_with_faults(detached: bool = False) -> None:
-            with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(faults / "faults.so"), FAULTS=str(faults)):
-                start(detached)
-
-        self.enterContext(unittest.mock.patch.object(node, "start", start_with_faults))
-        self.stop(node)
-        self.start_again(node)
-        return faults
-
+class WithFaults(WithGrown, WithPreloadedFaults):
     def exit_code(self, node: InstalledNode) -> int:
         self.assertTrue(node.wait_dead(PATIENCE_S), "it goes on running")
         assert node.child is not None

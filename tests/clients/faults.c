@@ -2,6 +2,7 @@
 
    failing-sync  a text; syncs of files whose path contains it fail with EIO
    slow-sync     the same, but they take a second
+   frozen        the same, but all changes of such files wait until this file is removed
    no-connect    outgoing connections are refused
    fstab, mounts replace the tables of the system
 
@@ -16,6 +17,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 static FILE *open_fault(const char *name) {
@@ -34,7 +36,24 @@ static int applies(const char *fault, int file) {
   return has_text && readlink(link, path, sizeof path - 1) > 0 && strstr(path, part) != NULL;
 }
 
+static void wait_for_thaw(int file) {
+  while (applies("frozen", file)) usleep(20000);
+}
+
+#define WAITS_FOR_THAW(type, name, parameters, ...)              \
+  type name parameters {                                         \
+    wait_for_thaw(file);                                         \
+    return ((type(*) parameters)dlsym(RTLD_NEXT, #name))(__VA_ARGS__); \
+  }
+WAITS_FOR_THAW(ssize_t, pwrite, (int file, const void *from, size_t size, off_t at), file, from,
+               size, at)
+WAITS_FOR_THAW(ssize_t, pwritev, (int file, const struct iovec *from, int count, off_t at), file,
+               from, count, at)
+WAITS_FOR_THAW(int, ftruncate, (int file, off_t size), file, size)
+WAITS_FOR_THAW(int, unlinkat, (int file, const char *name, int flags), file, name, flags)
+
 static int sync_by(long call, int file) {
+  wait_for_thaw(file);
   if (applies("slow-sync", file)) sleep(1);
   if (!applies("failing-sync", file)) return (int)syscall(call, file);
   errno = EIO;

@@ -1,14 +1,14 @@
-"""What a node says and does when its host misbehaves: a full pipe, no inodes, another node's drive."""
+"""What a node says and does when its host misbehaves: a full pipe, no inodes, a read-only or foreign drive."""
 
 import os
 import pathlib
 import subprocess
 import threading
 
-from support.drives import WithDrives
-from support.files import QUICK, metric
+from support.drives import SIZES, NodeWithDrives, WithDrives
+from support.files import QUICK, SMALL_CHUNKS, body_files, metric
 from support.health import conditions, probe
-from support.small_disks import WithSmallDisks, main
+from support.small_disks import WithSmallDisks, main, mount
 from support.world import World, cluster
 
 from growing import admin, wait_until  # isort: skip
@@ -45,6 +45,30 @@ class Accidents(WithDrives, WithSmallDisks):
             (others / str(number)).touch()
         wait_until("the disk counts as full", lambda: "disk_full" in conditions(node))
         self.assertIn("inodes", conditions(node)["disk_full"]["cause"])
+        self.done()
+
+    def test_a_single_node_serves_the_bodies_of_a_read_only_drive(self) -> None:
+        world = World(1, QUICK | SMALL_CHUNKS)
+        node = NodeWithDrives(world.cluster, 1, 2)
+        world.nodes[:] = [node]
+        failing, other = node.drives
+        mount(failing, 8192)
+        self.start(world)
+        self.put(*SIZES)
+        self.assertTrue(body_files(failing))
+        subprocess.run(["mount", "-o", "remount,ro", failing], check=True)
+        self.put(*SIZES)
+        self.await_states("active", "failed")
+        self.read_all()
+        self.stop(node)
+        self.start_again(node)
+        self.read_all()
+        self.assertIn("cannot be written", admin(node, "drive", "add", failing, check=False).stderr)
+        wait_until("the bodies are copied", lambda: len(body_files(other)) == len(self.objects))
+        wait_until("the drive can be unmounted",
+                   lambda: subprocess.run(["umount", failing], check=False, capture_output=True).returncode == 0)
+        admin(node, "drive", "remove", failing)
+        self.read_all()
         self.done()
 
     def test_the_drive_of_another_node_is_named(self) -> None:

@@ -97,6 +97,22 @@ TEST_F(BodyFilesTest, AClosedPartialFileKeepsItsChunksAndNeedsNoDescriptor) {
   });
 }
 
+TEST_F(BodyFilesTest, APartialFileStaysIfTheDriveToWhichItMovesIsFull) {
+  const std::string bytes = bytes_of(1, kChunk + 5);
+  device("/a");
+  run({"/a"}, [&] {
+    ASSERT_TRUE(write(id_of(1), bytes, 1).ok());
+    ASSERT_TRUE(set->remove("/a", false).ok());
+    device("").is_full = true;
+    files->close_partial(id_of(1));
+    EXPECT_EQ(files->read(id_of(1), 1, 0, 9).value().view(), bytes.substr(kChunk));
+    device("").is_full = false;
+    files->close_partial(id_of(1));
+    EXPECT_EQ(files->read(id_of(1), 1, 0, 9).value().view(), bytes.substr(kChunk));
+    EXPECT_EQ(device("/a").body_files(), 0U);
+  });
+}
+
 TEST_F(BodyFilesTest, ALateChunkOfACompleteBodyIsDiscardedWhenItIsClosed) {
   const std::string bytes = bytes_of(1, kChunk + 5);
   run({}, [&] {

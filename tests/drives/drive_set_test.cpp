@@ -108,6 +108,43 @@ TEST_F(DriveSetTest, AFailedSyncFailsTheDriveUntilItIsAddedAgain) {
   });
 }
 
+TEST_F(DriveSetTest, AReadOnlyDriveIsStillReadIfItHasTheLastCopies) {
+  const auto read = [&](const std::string& expected) {
+    return files->read_from_failed(id_of(1), content_of(expected), 0);
+  };
+  run({"/a"}, [&] {
+    store_bodies(1, 2);
+    device("/a").is_read_only = true;
+    EXPECT_EQ(store(id_of(2), bytes_of(2)).code(), Code::kUnavailable);
+    EXPECT_EQ(read(bytes_of(1)).code(), Code::kNotFound) << "other nodes have it";
+    has_last_copies = true;
+    EXPECT_EQ(read(bytes_of(1)).value().view(), bytes_of(1));
+    EXPECT_EQ(read(bytes_of(7)).code(), Code::kNotFound) << "the file has other bytes";
+    EXPECT_EQ(readable(1, 2), 0U) << "it does not count as stored";
+    wait(10s);
+    EXPECT_EQ(set->all().back()->read_queue, nullptr) << "the drive can be unmounted";
+  });
+  run({"/a"}, [&] {
+    EXPECT_TRUE(read(bytes_of(1)).ok());
+    EXPECT_EQ(set->add("/a").code(), Code::kFailedPrecondition);
+    EXPECT_TRUE(read(bytes_of(1)).ok());
+    device("/a").is_read_only = false;
+    EXPECT_TRUE(set->add("/a").ok());
+    EXPECT_EQ(readable(1, 2), 1U);
+  });
+}
+
+TEST_F(DriveSetTest, AFileCountsOnlyAfterItsDirectoryWasSynced) {
+  run({"/a"}, [&] {
+    store_bodies(1, 2);
+    device("/a").lacks_a_descriptor = true;
+    EXPECT_EQ(store(id_of(3), bytes_of(3)).code(), Code::kUnavailable);
+    const size_t syncs = device("/a").directory_syncs;
+    EXPECT_TRUE(files->finish(id_of(3), content_of(bytes_of(3))).ok());
+    EXPECT_GT(device("/a").directory_syncs, syncs);
+  });
+}
+
 TEST_F(DriveSetTest, AStalledDriveReleasesItsCallersAndIsUsedAgain) {
   run(both, [&] {
     store_bodies(1, 21);

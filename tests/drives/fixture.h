@@ -23,6 +23,8 @@ class Device final : public BlockingDisk {
  public:
   Result<std::unique_ptr<BlockingFile>> open(std::string_view path, OpenMode mode) override {
     if (is_full) return Status(Code::kNoSpace, "disk full");
+    if (is_read_only && mode != OpenMode::kRead)
+      return Status(Code::kPermissionDenied, "read-only");
     return memory.open(path, mode);
   }
   Status rename(std::string_view from, std::string_view to) override {
@@ -33,7 +35,11 @@ class Device final : public BlockingDisk {
   }
   Status remove(std::string_view path) override { return memory.remove(path); }
   Status create_dir(std::string_view /*path*/) override { return {}; }
-  Status sync_dir(std::string_view /*path*/) override { return {}; }
+  Status sync_dir(std::string_view /*path*/) override {
+    if (std::exchange(lacks_a_descriptor, false)) return {Code::kExhausted, "too many open files"};
+    ++directory_syncs;
+    return {};
+  }
   Result<std::vector<DirEntry>> list(std::string_view path) override {
     if (path == unlistable) return Status(Code::kIo, "an inode cannot be read");
     if (!path.empty()) listed = true;
@@ -56,7 +62,10 @@ class Device final : public BlockingDisk {
   std::optional<std::string> unlistable;  // a directory
   Duration time_to_list{};
   bool is_full = false;  // no file can be opened
-  bool listed = false;   // by the present job
+  bool is_read_only = false;
+  bool lacks_a_descriptor = false;  // for the next sync of a directory
+  size_t directory_syncs = 0;
+  bool listed = false;  // by the present job
 };
 
 class Machine final : public Disk {
@@ -142,6 +151,7 @@ class DrivesTest : public testing::Test {
     world.run([&] {
       DriveSet::Options options{paths, 1, incarnation};
       options.max_partial_files = max_partial_files;
+      options.has_last_copies = [this] { return has_last_copies; };
       set = DriveSet::open(runtime, world.observer(), options).value();
       files.emplace(runtime, world.observer(), *set);
       relocation.emplace(runtime, *files, kShards, [](uint64_t /*bytes*/) { return Status(); });
@@ -207,6 +217,7 @@ class DrivesTest : public testing::Test {
   NodeRuntime runtime{world};
   uint64_t incarnation = 5;
   size_t max_partial_files = SIZE_MAX;
+  bool has_last_copies = false;
   std::unique_ptr<DriveSet> set;
   std::optional<BodyFiles> files;
 };

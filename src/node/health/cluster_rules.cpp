@@ -286,14 +286,7 @@ void host_shared(const Facts& facts, Findings& out) {
                    "so, choose a shorter name"});
   }
   if (!registry.has_hosts()) return;
-  uint64_t shards = 0;
-  // A shard keeps its voters even if other shards were restarted, and have fewer copies.
-  size_t hosts_needed = registry.copies();
-  for (const placement::ShardRecord& shard : registry.shards) {
-    if (registry.one_per_host(shard.voters).size() == shard.voters.size()) continue;
-    ++shards;
-    hosts_needed = std::max(hosts_needed, std::min<size_t>(shard.voters.size(), registry.factor));
-  }
+  const auto [shards, hosts_needed] = placement::crowded_hosts(registry);
   if (shards > 0) {
     out.push_back({counted(shards, "shard has", "shards have") + " several copies on one host",
                    "none, but the loss of that host may stop or lose these shards",
@@ -331,9 +324,25 @@ void two_zones(const Facts& facts, Findings& out) {
                  "add a node in a third zone"});
 }
 
+// The operator has named zones, and has not chosen to go without balancing.
+bool waits_for_first_change(const placement::Registry& registry, const placement::VitalZone& zone) {
+  using Balance = placement::Registry::Balance;
+  return !zone.is_unavoidable &&
+         (registry.balance == Balance::kFixed || registry.balance == Balance::kUntilFirstChange);
+}
+
+void zones_ignored(const Facts& facts, Findings& out) {
+  const std::optional<placement::VitalZone> zone = placement::vital_zone(*facts.registry);
+  if (!zone || !waits_for_first_change(*facts.registry, *zone)) return;
+  out.push_back({fmt::format("the replicas were placed without regard to zones, so the loss of "
+                             "zone \"{}\" would stop {}",
+                             zone->name, counted(zone->shards, "shard", "shards")),
+                 kClientsNoticeNothing, "run `drumlin admin balance`"});
+}
+
 void zone_vital(const Facts& facts, Findings& out) {
   const std::optional<placement::VitalZone> zone = placement::vital_zone(*facts.registry);
-  if (!zone) return;
+  if (!zone || waits_for_first_change(*facts.registry, *zone)) return;
   const std::string loss = fmt::format("the loss of zone \"{}\" would stop ", zone->name);
   if (zone->is_unavoidable) {
     out.push_back({fmt::format("{}the cluster: the other zones have too few {} for {} copies", loss,
@@ -413,6 +422,7 @@ constexpr Rule kClusterRules[] = {
     {"clock_wrong", Severity::kWarning, clock_wrong},
     {"clock_jumped", Severity::kWarning, clock_jumped},
     {"host_shared", Severity::kWarning, host_shared},
+    {"zones_ignored", Severity::kWarning, zones_ignored},
     {"moving", Severity::kNotice, moving},
     {"node_drained", Severity::kNotice, node_drained},
     {"upgrade_pending", Severity::kNotice, upgrade_pending},

@@ -58,7 +58,7 @@ NodeView Doctor::own_view(const GetView& request) const {
     const raft::Raft& core = group->core();
     if (core.role() != raft::Role::kLeader || core.state_lost()) continue;
     out.led.push_back({static_cast<uint32_t>(id.value()), core.term(), core.members(),
-                       parts_.monitor.complete_replicas(*group)});
+                       parts_.replicas.complete_replicas(*group)});
   }
   if (request.without != NodeId()) {
     const replica::CodingReport loss = parts_.replicas.coding_without(request.without);

@@ -87,6 +87,7 @@ struct Facts {
   // Storage.
   replica::Space::Level space = replica::Space::Level::kPlenty;
   DiskSpace disk;
+  std::string hanging_disk;       // the data directory, while DiskHealth::hangs()
   bool short_for_bodies = false;  // as Space::short_for_bodies()
   std::vector<DriveFacts> drives;
   DiskSpace drive_space;  // of the active data drives, without their reserves

@@ -149,31 +149,13 @@ void Monitor::become_ready() {
   if (parts_.hooks.ready) parts_.hooks.ready();
 }
 
-// Raft compares a follower with what was committed an election timeout ago. A new leader does not
-// know that yet, so there a follower must have all that is committed now.
-placement::Nodes Monitor::complete_replicas(const replica::Group& group) const {
-  const raft::Raft& core = group.core();
-  const bool is_new = core.copies() == 0;
-  if (core.role() != raft::Role::kLeader || (is_new && !core.committed_members())) return {};
-  placement::Nodes out;
-  if (core.is_complete(parts_.config.id)) out.insert(parts_.config.id);
-  for (const auto& [node, progress] : core.progress()) {
-    if (core.is_complete(node) && !progress.sending_state && !is_away(node) &&
-        (!is_new || progress.match >= core.commit())) {
-      out.insert(node);
-    }
-  }
-  return out;
-}
-
 void Monitor::add_replicas(Facts& out) const {
   for (replica::ShardStatus& shard : parts_.replicas.status()) {
     replica::Group& group = *parts_.replicas.group(shard.shard);
-    const size_t copies = shard.copies != 0 ? shard.copies : complete_replicas(group).size();
     out.replicas[shard.shard] = {shard.leader,
                                  shard.down,
                                  std::move(shard.loss),
-                                 copies,
+                                 shard.copies,
                                  shard.level < parts_.config.feature_level,
                                  std::move(shard.migration),
                                  group.life().set_aside(),
@@ -216,6 +198,7 @@ void Monitor::add_storage(Facts& out) const {
   out.space = replicas.space().level();
   out.short_for_bodies = replicas.space().short_for_bodies();
   out.disk = replicas.space().disk();
+  if (replicas.disk_health().hangs()) out.hanging_disk = parts_.runtime.disk().root();
   if (parts_.data.drives != nullptr) {
     for (const drives::DrivePtr& drive : parts_.data.drives->all()) {
       if (drive->is_system()) continue;

@@ -66,9 +66,6 @@ class Monitor {
   Conditions conditions() const;
   const shard::SiteView& site() const;
   const store::RemoteListing& remotes() const { return parts_.remotes.known(); }
-  // The replicas that answer and have all but the newest entries. Empty: this node does not lead
-  // the shard, or has only just been elected.
-  placement::Nodes complete_replicas(const replica::Group& group) const;
 
  private:
   bool is_away(NodeId node) const;

@@ -17,7 +17,7 @@ struct LedShard {
   uint32_t number = 0;
   Term term;
   raft::Membership members;
-  raft::Nodes complete;      // as Monitor::complete_replicas()
+  raft::Nodes complete;      // as ReplicaSet::complete_replicas()
   bool all_or_none = false;  // an earlier release does not say which replicas are complete
 
   void fields(auto& a) {

@@ -41,6 +41,17 @@ void disk_full(const Facts& facts, Findings& out) {
        "new objects get 507, unless enough other nodes have room; reads work", kMakeRoom}));
 }
 
+// A node without peers stays ready: no other serves more, and it can still answer some reads.
+void disk_hangs(const Facts& facts, Findings& out) {
+  if (facts.hanging_disk.empty()) return;
+  out.push_back({fmt::format("the data directory {} of node {} does not respond",
+                             facts.hanging_disk, facts.self.value()),
+                 "requests to this node may hang, and it stores nothing",
+                 "check the drive, and whether its file system is frozen; the node goes on by "
+                 "itself when it responds",
+                 facts.registry->nodes.size() > 1});
+}
+
 void disk_nearly_full(const Facts& facts, Findings& out) {
   if (facts.space != SpaceLevel::kPlenty || !is_nearly_full(facts.disk)) return;
   out.push_back(naming_inodes(
@@ -192,7 +203,8 @@ void drive_not_used(const Facts& facts, Findings& out) {
                        "check it; it is used again when it responds"});
         break;
       case DriveState::kFailed:
-        out.push_back({fmt::format("drive {} has failed ({})", drive.path, drive.problem), effect,
+        out.push_back({fmt::format("drive {} has failed ({})", drive.path, drive.problem),
+                       "none while other nodes have its bodies, or it can still be read",
                        fmt::format("repair it and run `drumlin admin drive add {}`. {}", drive.path,
                                    give_up)});
         break;
@@ -298,6 +310,7 @@ void fragments_not_counted(const Facts& facts, Findings& out) {
 }
 
 constexpr Rule kStorageRules[] = {
+    {"disk_hangs", Severity::kCritical, disk_hangs},
     {"disk_full", Severity::kCritical, disk_full},
     {"bodies_missing", Severity::kCritical, bodies_missing},
     {"bodies_on_absent_drive", Severity::kCritical, bodies_on_absent_drive},

@@ -189,7 +189,24 @@ Result<Blob> Chunks::read(const ChunkId& id, uint64_t first, uint64_t count) {
   return Status(Code::kFailedPrecondition, "the chunk is not here: " + bytes.status().message());
 }
 
+// The row says what the bytes must be: the drive may have missed a restart of the shard's history.
+std::optional<Blob> Chunks::read_from_failed_drive(const ChunkId& id) {
+  drives::BodyFiles* const files = services_.files;
+  if (files == nullptr || !files->drives().away() || files->drives().mount_failed().empty())
+    return std::nullopt;
+  const auto row = read_state(services_, *groups_.at(GroupId(id.shard)),
+                              [&](const auto& view, const auto& keys) {
+                                return shard::read_large_body(view, keys, id.body);
+                              });
+  const shard::LargeBody body = row.ok() ? row->value_or(shard::LargeBody()) : shard::LargeBody();
+  if (id.number >= body.crcs.size()) return std::nullopt;
+  Result<Blob> chunk = files->read_from_failed(file_of_copy(id.shard, id.body),
+                                               {body.size, body.chunk_bytes, body.crcs}, id.number);
+  return chunk.ok() ? std::optional(std::move(*chunk)) : std::nullopt;
+}
+
 std::optional<Blob> Chunks::read_former(const ChunkId& id) {
+  if (auto chunk = read_from_failed_drive(id)) return chunk;
   const auto read = services_.former_body;  // a copy, as it may be cleared meanwhile
   if (!read) return std::nullopt;
   Result<Blob> chunk = services_.runtime.offload([&] { return read(key_of_chunk(id)); });

@@ -60,7 +60,7 @@ class Chunks {
   // other replicas. kOnAbsentDrive: the same, but a drive that is away may have it.
   // kCorrupt: there are no other replicas. kUnavailable.
   Result<Blob> read(const ChunkId& id, uint64_t first, uint64_t count);
-  // The whole chunk, if a store that was set aside as damaged has it intact. Yields.
+  // The whole chunk, if a failed drive or a store that was set aside has it intact. Yields.
   std::optional<Blob> read_former(const ChunkId& id);
   // Removes all chunks of a body that is deleted, or that is coded and has the proof `of_holders`.
   // Yields. After an error some may still be there: call it again later.
@@ -126,6 +126,7 @@ class Chunks {
     bool used = false;     // an applied entry gave it an owner
   };
   Result<shard::BodyFate> fate_of(uint32_t shard, uint64_t body);
+  std::optional<Blob> read_from_failed_drive(const ChunkId& id);
   bool occupies(uint32_t shard) const;
   Status while_storing(uint32_t shard, uint64_t body, const std::function<Status()>& write);
   Arriving& known(uint32_t shard, uint64_t body);

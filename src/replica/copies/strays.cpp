@@ -82,7 +82,11 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     if (!answer.ok() || answer->rows.empty()) return false;
     const Status read = read_back(services_, voter, shard, answer->rows.front(), stop);
     if (read.is(Code::kCorrupt)) hand_over(shard, voter, answer->rows.front(), stop).ignore();
-    return read.ok();
+    if (!read.ok()) return false;
+    // The bytes may have come from a drive that has failed since the first answer.
+    const auto again = proof_.ask(voter, {shard, request.index, {body}});
+    return again.ok() && testimony_of(static_cast<CopyState>(again->states.at(0)),
+                                      /*fragments_suffice=*/false) == Testimony::kStored;
   };
   size_t removed = 0;
   for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {

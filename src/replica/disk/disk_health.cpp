@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "drives/body_files.h"
+
 namespace drumlin::replica {
 namespace {
 
@@ -30,6 +32,7 @@ void offer_leadership(Group& group) {
 
 void DiskHealth::tick() {
   watch_writes();
+  watch_calls();
   watch_applies();
   watch_space();
 }
@@ -51,6 +54,37 @@ void DiskHealth::watch_writes() {
                               stalled ? "WAL write stalled; stepping down from all shards"
                                       : "stalled WAL write completed; this node may lead again",
                               {});
+}
+
+void DiskHealth::watch_calls() {
+  using drives::DriveSet;
+  const auto lasts = [this](uint32_t ticks, uint64_t seconds) {
+    return ticks * services_.options.tick >= seconds * DriveSet::kTick;
+  };
+  const bool votes_wait = services_.hard_states.is_writing();
+  const uint32_t ticks =
+      std::max(services_.wal.out_of_space() ? 0 : write_ticks_,
+               votes_.tick(votes_wait, votes_wait ? services_.hard_states.changes() : 0));
+  // As for data drives, the node is more patient if no other can take its place.
+  bool hangs =
+      lasts(ticks, has_last_copy(services_) ? DriveSet::kLostTicks : DriveSet::kUnresponsiveTicks);
+  if (services_.files != nullptr) {
+    // The sync of a large body can take long on a drive that works.
+    const drives::DriveQueue& files = *services_.files->drives().all().front()->queue;
+    if (lasts(files_.tick(files.oldest_job() > 0, files.finished_jobs()), DriveSet::kLostTicks))
+      hangs = true;
+  }
+  if (std::exchange(hangs_, hangs) == hangs) return;
+  if (!hangs) return services_.observer.log.info("disk", "the data directory responds again", {});
+  services_.runtime.probe("disk.hangs");
+  services_.observer.log.error("disk", "the data directory does not respond: check its drive",
+                               {{"path", services_.runtime.disk().root()}});
+}
+
+Status DiskHealth::admit_chunk_request() const {
+  if (!hangs_ || has_last_copy(services_)) return {};
+  return {Code::kUnavailable,
+          "the disk of node " + services_.options.self.to_string() + " does not respond"};
 }
 
 // The store can stall while the log does not. A leader then commits entries, but answers nothing.

@@ -1,6 +1,7 @@
 // DiskHealth: decides from the state of the disk whether this node should lead.
 //
 //   a WAL write stalls   this node leads no shard: heartbeats do not prove that its disk works
+//   a call hangs         after some seconds it is not ready, and leaves chunks to other replicas
 //   the store stalls     it offers a shard whose entries wait to replicas whose stores work
 //   room is lacking      it hands its shards to replicas that lack less, so that clients do not
 //                        notice. If there are none it stays leader: a shard that refuses writes
@@ -33,7 +34,10 @@ class DiskHealth {
 
   // Called with each tick of the Raft timers.
   void tick();
-  bool log_is_stalled() const { return stalled_; }
+  // Whether a call to the system drive has not returned for seconds.
+  bool hangs() const { return hangs_; }
+  // kUnavailable if a request for a chunk should go to another replica, instead of hanging here.
+  Status admit_chunk_request() const;
   void space_changed(Space::Level level);
   // A kDiskFull of `node`.
   void hear(NodeId node, std::string_view payload);
@@ -53,10 +57,23 @@ class DiskHealth {
     Shortage shortage = Shortage::kNone;
     Instant until{};
   };
+  // Counts the ticks in which something waits, and its measure of progress stays the same.
+  class WaitCounter {
+   public:
+    uint32_t tick(bool waits, uint64_t progress) {
+      const bool stands = std::exchange(progress_, progress) == progress;
+      return ticks_ = waits && stands ? ticks_ + 1 : 0;
+    }
+
+   private:
+    uint64_t progress_ = 0;
+    uint32_t ticks_ = 0;
+  };
   void update_shortage();
   Shortage shortage_of(NodeId node) const;
   bool can_take_over(const Group& group, NodeId voter) const;
   void watch_writes();
+  void watch_calls();
   void watch_applies();
   bool store_stalls(GroupId group) const;
   void watch_space();
@@ -72,6 +89,9 @@ class DiskHealth {
   std::optional<Instant> write_seen_;
   uint32_t write_ticks_ = 0;
   bool stalled_ = false;
+  WaitCounter votes_;
+  WaitCounter files_;
+  bool hangs_ = false;
   // Of the shards whose entries wait for a job: the applied index, and its age in ticks.
   std::map<GroupId, std::pair<LogIndex, uint32_t>> jobs_;
   bool steps_down_ = false;  // the groups were told to step down

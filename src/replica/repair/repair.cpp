@@ -48,9 +48,9 @@ Repair::Repair(Services& services, Loop& loop, const Groups& groups, Space& spac
       fetched_(services.observer.metrics.counter(
           "drumlin_chunks_fetched_total",
           "Chunks that this node lacked and fetched from other replicas")),
-      adopted_(services.observer.metrics.counter(
-          "drumlin_chunks_adopted_total",
-          "Chunks that were taken over from a damaged key-value store instead of being fetched")),
+      adopted_(services.observer.metrics.counter("drumlin_chunks_adopted_total",
+                                                 "Chunks taken from a damaged key-value store or a "
+                                                 "failed drive instead of being fetched")),
       repaired_(services.observer.metrics.counter(
           "drumlin_values_mended_total", "Damaged pieces of bodies repaired from a replica")),
       damaged_(services.observer.metrics.counter("drumlin_values_damaged_total",

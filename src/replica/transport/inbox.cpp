@@ -20,11 +20,16 @@ Inbox::Inbox(const Parts& parts)
   nodes.serve<UnlockRequest>(std::bind_front(&Inbox::propose, this));
   nodes.serve<QueryRequest>(std::bind_front(&Inbox::query, this));
   nodes.serve<SnapshotPart>(std::bind_front(&Inbox::take_snapshot, this));
-  nodes.serve<StoreChunk>([this](const StoreChunk& chunk) { return parts_.chunks.store(chunk); });
-  nodes.serve<FinishBody>([this](const FinishBody& request) {
+  nodes.serve<StoreChunk>([this](const StoreChunk& chunk) -> Status {
+    DRUMLIN_TRY(parts_.health.admit_chunk_request());
+    return parts_.chunks.store(chunk);
+  });
+  nodes.serve<FinishBody>([this](const FinishBody& request) -> Status {
+    DRUMLIN_TRY(parts_.health.admit_chunk_request());
     return parts_.requests.finish_body(request.shard, request.body, deadline());
   });
-  nodes.serve<ReadChunk>([this](const ReadChunk& wanted) {
+  nodes.serve<ReadChunk>([this](const ReadChunk& wanted) -> Result<Blob> {
+    DRUMLIN_TRY(parts_.health.admit_chunk_request());
     return parts_.chunks.read(wanted.id, wanted.first, wanted.count);
   });
   nodes.serve<RowRequest>([this](const RowRequest& wanted) -> Result<Blob> {

@@ -75,6 +75,7 @@ std::vector<RuleCase> cases_of_states() {
       {"leaders_unreachable node_unreachable", kUnready,
        [](N n) { n.lose({2}), n.facts.long_away = ids({2}); }},
       {"node_unreachable", kReady, [](N n) { n.lose({3}), n.facts.long_away = ids({3}); }},
+      {"disk_hangs", kUnready, [](N n) { n.facts.hanging_disk = "/data"; }},
       {"settings_differ", kUnready, [](N n) { n.facts.settings_differ = "region"; }},
       {"audit_file_failing", kUnready, [](N n) { n.facts.audit_refuses = true; }},
       {"audit_entries_at_risk", kReady, [](N n) { n.facts.audit_error = "full"; }},
@@ -119,8 +120,15 @@ std::vector<RuleCase> cases_of_states() {
       {"backup_stale", kHealthy, [](N n) { n.facts.backup_lag = 100h; }},
       {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
       {"two_zones", kHealthy, [](N n) { n.registry.nodes[NodeId(1)].zone = "a"; }},
+      {"zones_ignored", kReady,
+       [](N n) {
+         n.registry.balance = placement::Registry::Balance::kFixed;
+         for (const uint64_t node : {4U, 5U})
+           n.registry.nodes[NodeId(node)].zone = std::to_string(node);
+       }},
       {"zone_vital", kHealthy,
        [](N n) {
+         n.registry.balance = placement::Registry::Balance::kOn;
          for (const uint64_t node : {4U, 5U})
            n.registry.nodes[NodeId(node)].zone = std::to_string(node);
        }},
