@@ -129,13 +129,19 @@ TEST_F(ReplicaSetTest, ALargeWriteGetsMoreTimeBeforeItCountsAsAStall) {
   Space space(*services);
   Compaction compaction(*services, none, space);
   const auto ticks_until_stall = [&](uint32_t shard, size_t bytes) {
-    DiskHealth health(*services, none, outbox, space, compaction);
+    bool stalled = false;
+    observe::Log log(world.clock(), NodeId(1), observe::Level::kWarn,
+                     [&](observe::Level, std::string_view line) {
+                       stalled = stalled || line.contains("WAL write stalled");
+                     });
+    Services logged = storage->services(world, {log, world.observer().metrics});
+    DiskHealth health(logged, none, outbox, space, compaction);
     receive(shard, append_of_one(bytes));
     pump();
     uint32_t ticks = 0;
     const auto yield = storage->disk().yield;
     storage->disk().yield = [&] {
-      for (; storage->wal().writing_since() && !health.log_is_stalled() && ticks < 100; ++ticks)
+      for (; storage->wal().writing_since() && !stalled && ticks < 100; ++ticks)
         health.tick();
       yield();
     };

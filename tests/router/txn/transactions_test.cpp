@@ -72,7 +72,7 @@ TEST_F(TransactionsTest, AMoveReadsTheExpiryAgainIfTheClocksJumpMeanwhile) {
   run([&] {
     raise_all(c);
     Operation source = write(key_in(1), "1");
-    source.attributes.ttl_ms = 3'600'000;
+    source.attributes.ttl_ms = 48 * 3'600'000;  // outlasts the jump
     ASSERT_TRUE(transact({source}).ok());
     int reads = 0;
     c.before_query = [&](const shard::Query& query) {
@@ -83,8 +83,12 @@ TEST_F(TransactionsTest, AMoveReadsTheExpiryAgainIfTheClocksJumpMeanwhile) {
     };
     Operation move = write(key_in(4), "");
     move.from = Operation::Source{"b", source.key, 0, /*moves=*/true};
-    EXPECT_TRUE(transact({move}).ok());
+    const auto moved = transact({move});
     c.before_query = nullptr;
+    ASSERT_TRUE(moved.ok()) << moved.status().to_string();
+    EXPECT_EQ(moved->outcome, Code::kOk);
+    ASSERT_TRUE(c.world.sleep_for(100ms).ok());  // these shards' reads do not wait for locks
+    EXPECT_EQ(get(key_in(1)), "none");
     EXPECT_EQ(reads, 2);
     EXPECT_EQ(get(key_in(4)), "1");
   });
