@@ -17,7 +17,7 @@ from support.world import BINARY
 from growing import wait_until  # isort: skip
 
 POLICY = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]}
-WRITE = {"namespace": "values", "writes": [{"op": "put", "key": "b", "value": "x"}]}
+WRITE = {"namespace": "values", "writes": [{"key": "b", "value": "x"}]}
 CHANGES: tuple[tuple[str, str, Json], ...] = (
     ("POST", "/v1/users", {"name": "ann"}),
     ("POST", "/v1/users/ann/keys", {"name": "laptop", "expires": "90d"}),
@@ -30,7 +30,6 @@ CHANGES: tuple[tuple[str, str, Json], ...] = (
     ("PUT", "/v1/consumers/workers?namespace=values", None),
     ("PUT", "/v1/kv/values/a?ttl=1h", {"a": 1}),
     ("POST", "/v1/transactions", WRITE),
-    ("POST", "/v1/consumers/workers/pull?namespace=values&wait=10s", None),
     ("POST", "/v1/cluster/tokens", None),
     ("POST", "/v1/cluster/balance", None),
     ("POST", "/v1/cluster/replicas?count=1&dry-run", None),
@@ -39,15 +38,17 @@ CHANGES: tuple[tuple[str, str, Json], ...] = (
     ("POST", "/v1/segments/count", None),
 )
 VIEWS = """status buckets migrations health can-stop copies verify segments shards/0/log history slow-requests cluster
-    cluster/events cluster/nodes/1 drives coding site remotes users users/ann users/ann/allowed keys policies
-    policies/all groups groups/staff tenants usage access/public session session/providers kv kv/values
-    namespaces/values transactions consumers?namespace=values""".split()
+    cluster/events cluster/nodes/1 drives coding site remotes users users/ann keys?user=ann policies
+    users/ann/allowed?action=s3:ListBucket&bucket=photos policies/all groups groups/staff tenants usage
+    access/public session session/providers kv kv/values namespaces/values transactions consumers?namespace=values""".split()
 
 
 def members_of(value: Json, path: str) -> set[str]:
-    """As "GET /v1/status.shards[].term: number". The items of a list count together."""
+    """As "GET /v1/status.shards[].term: number". The items of a list count together, and so do members that a number
+    names, as in a histogram."""
     if isinstance(value, dict):
-        return {member for name, item in value.items() for member in members_of(item, f"{path}.{name}")}
+        return {member for name, item in value.items()
+                for member in members_of(item, f"{path}.{'N' if name.isdigit() else name}")}
     if isinstance(value, list):
         return {f"{path}: list"} | {member for item in value for member in members_of(item, f"{path}[]")}
     return {f"{path}: {'number' if type(value) in (int, float) else type(value).__name__}"}
