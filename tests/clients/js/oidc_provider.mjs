@@ -21,7 +21,9 @@ const LOGIN_PAGE = `<!doctype html>
 <button type="submit">Sign in</button>
 </form></main></html>`
 
-/** @returns {Record<string, import('node:crypto').webcrypto.JsonWebKey>} private keys, by family of algorithms */
+/** @typedef {import('node:crypto').webcrypto.JsonWebKey & {kid: string}} PrivateKey */
+
+/** @returns {Record<string, PrivateKey>} private keys, by family of algorithms */
 function newKeys() {
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' })
   const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' })
