@@ -28,6 +28,11 @@ std::string Defect::to_string() const {
   DRUMLIN_UNREACHABLE("kind of defect");
 }
 
+bool is_short_fragment(const ShardBodies& bodies, const drives::FileId& id, uint64_t bytes) {
+  const auto content = id.is_copy() ? std::nullopt : bodies.content_of(id);
+  return content && bytes < drives::file_bytes(content->size, content->chunk_bytes);
+}
+
 bool is_in_use(Cluster& cluster, uint32_t node, const SimDisk& disk) {
   if (!cluster.running(node) || !cluster.takes_part(node)) return false;
   const auto label = label_on(disk);
@@ -121,7 +126,7 @@ void Defects::look_at_files(uint32_t shard) {
       if (!entries.ok()) continue;
       for (const DirEntry& entry : *entries) {
         const auto id = drives::FileId::of_name(shard, entry.name);
-        if (!id) continue;
+        if (!id || is_short_fragment(*bodies, *id, entry.size_bytes)) continue;
         present.emplace(node, *id);
         if (id->is_copy() && is_replica && std::ranges::count(in_use_, disk) > 0 &&
             !oracle_.damage().contains({node, *id})) {

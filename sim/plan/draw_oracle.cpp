@@ -120,6 +120,7 @@ class IncidentDrawer {
       out = {out.at_ms, kind, out.a, rng_.chance(1, 3) ? 1 : 0, has_only_s3_clients(plan_) ? 1 : 0};
     if (kind == FaultKind::kRotFiles || kind == FaultKind::kDeleteFiles)
       out = {out.at_ms, kind, out.a, between(0, 999'999), between(1, 30)};
+    if (kind == FaultKind::kDeleteFiles) out.d = at % 2;
     if (kind == FaultKind::kDriveError)
       out = {out.at_ms, kind, out.a, out.b, between(1, 10), at % 3};
     if (kind == FaultKind::kDriveDies || (kind == FaultKind::kUnmount && stays)) out.c = 0;

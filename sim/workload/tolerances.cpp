@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "sim/check/early_end_checker.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -28,6 +30,11 @@ Duration clock_error(Cluster& cluster) {
 // that the run takes.
 bool clocks_may_have_skipped(Cluster& cluster, Duration time) {
   return range_of_clocks(cluster) * static_cast<int64_t>(cluster.clock_changes()) > time / 2;
+}
+
+bool time_may_be_in_doubt(Cluster& cluster) {
+  return clock_error(cluster) > replica::TimeBounds::kSmallStep ||
+         cluster.last_boot().time_since_epoch() > kClockSteps.ordinary_stop;
 }
 
 void check_internal_error(Cluster& cluster, int status, const http::Headers& headers,

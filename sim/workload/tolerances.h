@@ -21,6 +21,9 @@ Duration clock_error(Cluster& cluster);
 
 // Whether the clocks have jumped so far that a shard may have dropped what it keeps for this long.
 bool clocks_may_have_skipped(Cluster& cluster, Duration time);
+// Whether a node may have seen a large step or a long stop. It then refuses to issue a key or a
+// token that would have expired already (docs/OPERATING.md, "When the time jumps").
+bool time_may_be_in_doubt(Cluster& cluster);
 
 // A 500 may only say that a write's outcome is unknown, unless a disk or a replica was damaged.
 // Evaluates "damage".

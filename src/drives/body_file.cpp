@@ -14,8 +14,9 @@ namespace {
 
 constexpr std::string_view kMagic = "DrBF";
 constexpr uint32_t kVersion = 1;
-constexpr size_t kFooterBytes = 16;    // version, length, checksum, magic
-constexpr size_t kUncheckedBytes = 8;  // the last two of these
+constexpr size_t kFooterBytes = 16;                       // version, length, checksum, magic
+constexpr size_t kUncheckedBytes = 8;                     // the last two of these
+constexpr size_t kFixedTrailerBytes = 52 + kFooterBytes;  // all but the checksums
 
 uint64_t pieces_in(uint64_t bytes) {
   return (bytes + kPieceBytes - 1) / kPieceBytes;
@@ -85,6 +86,12 @@ uint32_t joined_crc(const std::vector<uint32_t>& piece_crcs, size_t size) {
     size -= bytes;
   }
   return out;
+}
+
+uint64_t file_bytes(uint64_t size, uint32_t chunk_bytes) {
+  const uint64_t full = (size - 1) / chunk_bytes;  // the chunks before the last
+  const uint64_t pieces = (full * pieces_in(chunk_bytes)) + pieces_in(size - (full * chunk_bytes));
+  return size + kFixedTrailerBytes + ((full + 1 + pieces) * sizeof(uint32_t));
 }
 
 size_t Trailer::first_piece_of(uint32_t chunk) const {

@@ -56,6 +56,9 @@ std::vector<uint32_t> piece_crcs_of(const Blob& chunk);
 // The checksum of a chunk of `size` bytes, from those of its pieces.
 uint32_t joined_crc(const std::vector<uint32_t>& piece_crcs, size_t size);
 
+// The length of a complete file with `size` bytes of content, which must not be 0.
+uint64_t file_bytes(uint64_t size, uint32_t chunk_bytes);
+
 struct Trailer {
   FileId id;
   Content content;

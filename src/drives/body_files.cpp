@@ -194,7 +194,8 @@ Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const Dri
     const std::optional<FileId> id = FileId::of_name(shard, name);
     if (!id || each.is_directory) continue;
     if (!partial) {
-      out.push_back({*id, each.size_bytes, drive});
+      // A fragment that may not be read counts as short, so that its leader rebuilds it.
+      out.push_back({*id, each.readable || id->is_copy() ? each.size_bytes : 0, drive});
       continue;
     }
     const Use entry(*this, *id);

@@ -8,7 +8,8 @@
 //   copy of a deleted body             this node's replica, by its applied state
 //   copy of a coded body               all holders of its fragments; or the leader, for all of them
 //   copy of a shard that has left      a majority of the shard's voters
-//   fragment                           a majority of the voters; for a stray, the leader
+//   fragment                           a majority of the voters; for a stray, the leader and then
+//                                      its slot's holder, whose fragment is read back
 //   file that another drive has too    that drive, after the whole file was read there
 //   copy of a history that is given up the operator
 //

@@ -114,6 +114,12 @@ void ClusterTime::confirm_stop(WallTime counted_elsewhere) {
   bounds_.set(bounds);
 }
 
+void ClusterTime::share_doubt(WallTime counted_elsewhere) {
+  TimeBounds bounds = bounds_.get();
+  bounds.share_doubt(runtime_.clock().now(), counted_elsewhere);
+  bounds_.set(bounds);
+}
+
 std::optional<TimeBounds::Record> ClusterTime::record() const {
   return bounds_.get().record(runtime_.clock().now());
 }
@@ -199,7 +205,7 @@ void ClusterTime::judge(const Median& now) {
   observer_.log.warn("clock",
                      undecided ? "the clocks of the nodes differ, and no majority says which is "
                                  "right: check NTP on all"
-                               : "the clocks of the nodes agree again",
+                               : "the median of the clocks decides the time again",
                      {{"apart_s", to_seconds(now.apart)}, {"clocks", now.clocks}});
 }
 

@@ -57,6 +57,7 @@ class ClusterTime {
   WallTime without_last_step(const Clock& clock, WallTime time) const;
   bool doubts_its_stop() const { return bounds_.get().doubts_its_stop(); }
   void confirm_stop(WallTime counted_elsewhere);
+  void share_doubt(WallTime counted_elsewhere);
   std::optional<TimeBounds::Record> record() const;
   void resume(TimeBounds::Record record);
 

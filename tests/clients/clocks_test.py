@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import pathlib
 import time
 import unittest
 import unittest.mock
@@ -169,6 +170,19 @@ class Stops(WithClocks):
         self.start_again(nodes[2])
         wait_until("the doubt ends", lambda: "no longer in doubt" in nodes[2].log_tail(1000))
         self.assertNotIn("clock_jumped", conditions(nodes[2]))
+        self.done()
+
+    def test_a_node_without_a_record_learns_of_the_jump_from_the_others(self) -> None:
+        nodes = self.begin(3)
+        self.stop(nodes[2])
+        pathlib.Path(nodes[2].data, "time").unlink()
+        for node in nodes:
+            node.shift(YEAR_S)
+        self.await_condition(nodes[0], "clock_jumped", "forward")
+        self.start_again(nodes[2])
+        self.await_condition(nodes[2], "clock_jumped", "forward")
+        self.stop(nodes[1])
+        self.assert_nothing_has_ended()
         self.done()
 
     def test_after_an_ordinary_stop_what_is_due_ends(self) -> None:

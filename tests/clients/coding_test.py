@@ -18,12 +18,14 @@ from support.files import (
     WithCoding,
     ask,
     await_coding,
+    body_files,
     is_fragment,
     metric,
 )
 from support.program import run_drumlin
 from support.world import BINARY, World
 
+import cluster  # isort: skip
 from growing import admin, await_rest, join, view, wait_until  # isort: skip
 from support.files import STRIPE
 
@@ -152,6 +154,46 @@ class Losses(WithCoding):
         self.read_all()
         self.done()
 
+    def fragments_of(self, node: cluster.Node) -> dict[pathlib.Path, bytes]:
+        return {path: path.read_bytes() for path in body_files(node.data)}
+
+    def test_short_fragments_are_rebuilt_before_another_node_can_stop(self) -> None:
+        nodes = self.world.nodes
+        self.stop(nodes[0])
+        sound = self.fragments_of(nodes[0])
+        for at, (path, content) in enumerate(sound.items()):
+            os.truncate(path, (0, len(content) // 2, len(content) - 1)[at % 3])
+        self.start_again(nodes[0])
+        wait_until("node 1 is verified", lambda: admin(nodes[0], "verify", check=False).returncode == 0)
+        self.assertTrue(self.fragments_of(nodes[0]) == sound)
+        self.done()
+
+    def test_an_adopted_fragment_outlasts_damage_that_its_holder_has_not_noticed(self) -> None:
+        nodes = self.world.nodes
+        former = [os.path.join(self.world.directory, f"former-{node.id}") for node in nodes[:3]]
+        for node, drive in zip(nodes, former, strict=False):
+            os.mkdir(drive)
+            admin(node, "drive", "add", drive)
+        wait_until("the drives have the fragments", lambda: not body_files(*(node.data for node in nodes[:3])))
+        self.stop(*nodes[:3])
+        for drive in former:
+            shutil.copytree(drive, drive + "-copy")
+            for path in body_files(drive):
+                with path.open("r+b") as file:
+                    first = file.read(1)
+                    file.seek(0)
+                    file.write(bytes([first[0] ^ 1]))
+        self.start_again(*nodes[:3])
+        for drive in former:
+            admin(nodes[3], "drive", "add", drive + "-copy", "--adopt")
+
+        def count() -> int:
+            return len(self.files()) + len(body_files(*former, *(drive + "-copy" for drive in former)))
+
+        wait_until("the adopted fragments are deleted", lambda: count() == 6 * len(SIZES))
+        self.read_all()
+        self.done()
+
     def test_a_deep_verification_counts_a_rebuilt_fragment_as_repaired(self) -> None:
         node = self.world.nodes[0]
         fragment = next(path for path in self.files() if str(path).startswith(node.data) and is_fragment(path))
@@ -273,6 +315,21 @@ class Changes(WithCoding):
         trailers = sum(path.stat().st_size for path in self.files()) - await_coding(self.world)["fragment_bytes"]
         self.assertTrue(0 < trailers < 1000 * len(self.files()), trailers)
         self.read_all(3)
+        self.done()
+
+    def test_bodies_that_were_coded_lack_redundancy_until_they_have_more_copies(self) -> None:
+        self.start(World(3, QUICK | SMALL_CHUNKS))
+        nodes = self.world.nodes
+        self.put(*SIZES * 2)
+        self.convert("4+2")
+        admin(nodes[0], "replicas", 1)
+        self.convert("off")
+        self.stop(*nodes)
+        self.world.cluster.settings["limits.coding_bytes_per_s"] = "1"
+        self.world.cluster.start()
+        admin(nodes[0], "replicas", 3)
+        self.assertGreater(await_coding(self.world)["degraded_bodies"], 0)
+        self.assertIn("lost redundancy", admin(nodes[0], "doctor", check=False).stdout)
         self.done()
 
     def test_small_clusters_are_told_their_limits(self) -> None:

@@ -122,11 +122,29 @@ class OneNode(WithMissingFiles):
             self.start_again(node)
             self.assert_not_approved(node, f"not readable: {files[0]}")
             self.assertIn(str(files[0]), self.await_condition(node, "files_unreadable"))
+            if folder == "segments":
+                with self.assertRaises(botocore.exceptions.ClientError) as failed:
+                    self.world.s3(retries=1).get_object(Bucket=self.BUCKET, Key="object-0")
+                self.assertEqual(failed.exception.response["ResponseMetadata"]["HTTPStatusCode"], 500)
             for path in files:
                 path.chmod(0o600)
             admin(node, "verify")
             self.await_health(node)
             self.read_all()
+        self.done()
+
+    def test_a_directory_that_the_node_may_not_list_is_no_fault_of_the_metadata(self) -> None:
+        (node,) = self.begin(1)
+        self.put(2048 * KIB)
+        self.stop(node)
+        directory = self.files(node, "large")[0].parent
+        directory.chmod(0)
+        self.start_again(node)
+        self.assert_not_approved(node, "NOT checked: the large bodies of shard")
+        self.assertNotIn("metadata_inconsistent", admin(node, "verify", check=False).stdout)
+        directory.chmod(0o700)
+        admin(node, "verify")
+        self.read_all()
         self.done()
 
 
@@ -155,6 +173,21 @@ class ThreeNodes(WithMissingFiles):
 
     def test_the_same_with_a_file_for_each_body(self) -> None:
         self.lose_in_turn("file")
+
+    def test_a_node_that_may_not_read_its_segments_gets_the_bodies_from_the_others(self) -> None:
+        nodes = self.begin(3)
+        for node in nodes:
+            self.stop(node)
+        for node in nodes[:2]:
+            for path in self.files(node, self.folder):
+                if path.stat().st_nlink == 1:
+                    path.chmod(0)
+        for node in nodes:
+            node.start()
+        for at, node in enumerate(nodes):
+            node.wait_ready()
+            self.read_all(at)
+        self.done()
 
     def test_repair_restores_what_has_vanished_under_the_running_node(self) -> None:
         node = self.begin(3)[1]

@@ -31,6 +31,17 @@ TEST(BodyFileFormat, NamesAndTrailerAreFrozen) {
   EXPECT_EQ(Trailer::decode(bytes).value(), trailer);
 }
 
+TEST_F(BodyFilesTest, TheLengthOfAFileFollowsFromItsContent) {
+  run({}, [&] {
+    uint64_t body = 0;
+    for (const size_t size : {size_t{1}, size_t{kPieceBytes}, size_t{kPieceBytes} + 1,
+                              size_t{kChunk}, (2 * size_t{kChunk}) + 1}) {
+      ASSERT_TRUE(store(id_of(++body), bytes_of(1, size)).ok());
+      EXPECT_EQ(files->list(id_of(body).shard).value().back().bytes, file_bytes(size, kChunk));
+    }
+  });
+}
+
 TEST_F(BodyFilesTest, EveryRangeAroundPiecesIsRead) {
   run({}, [&] {
     const std::string bytes = bytes_of(1, kChunk + kPieceBytes + 1);

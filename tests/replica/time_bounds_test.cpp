@@ -146,6 +146,39 @@ TEST_F(TimeBoundsTest, WhatANodeBelievesAloneGivesWayToTheMajority) {
   EXPECT_EQ(errors(0s), from_to(0s, 0s));
 }
 
+TEST_F(TimeBoundsTest, AStopExplainsNoJumpAfterTheStart) {
+  bounds.resume(now, {truth() - 1min});
+  show(0s, 1min, Witnesses::kAllThatRun);
+  show(20h, 5h, Witnesses::kAllThatRun);
+  EXPECT_EQ(errors(20h), from_to(0s, 20h));
+  show(20h, 59min);
+  EXPECT_EQ(errors(20h), from_to(0s, 20h));
+}
+
+TEST_F(TimeBoundsTest, ClocksThatHaveNeverAgreedStillKeepTheTime) {
+  bounds.observe(now, {truth(), truth() + 1min}, Witnesses::kMajority);
+  EXPECT_EQ(bounds.record(now).value().counted, truth());
+  EXPECT_EQ(errors(kYear), from_to(0s, kYear));
+  show(kYear, 59min);
+  EXPECT_EQ(errors(kYear), from_to(0s, kYear));
+}
+
+TEST_F(TimeBoundsTest, WithoutARecordTheLaterOfTwoClocksEndsAccess) {
+  bounds.observe(now, {truth() - kYear, truth()}, Witnesses::kMajority);
+  EXPECT_EQ(errors(-kYear), from_to(-kYear, 0s));
+  show(0s, 1s);
+  EXPECT_EQ(errors(0s).second, 0s);
+}
+
+TEST_F(TimeBoundsTest, ANewNodeSharesTheDoubtOfTheOthers) {
+  show(kYear, 1s);
+  bounds.share_doubt(now, truth() + kYear + 1s);
+  EXPECT_EQ(errors(kYear), from_to(kYear, kYear));
+  bounds.share_doubt(now, truth());
+  show(kYear, 59min);
+  EXPECT_EQ(errors(kYear), from_to(0s, kYear));
+}
+
 TEST_F(TimeBoundsTest, ClocksThatDisagreeMakeNoStepInEitherDirection) {
   bounds.observe(now, {truth(), truth() + kYear}, Witnesses::kMajority);
   EXPECT_EQ(errors(kYear).first, 0s) << "also without a record";

@@ -7,6 +7,7 @@
 #include "sim/cluster/node_hooks.h"
 #include "sim/rocksdb/rocksdb.h"
 #include "sim/workload/drills/drill_operator.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -156,8 +157,13 @@ class RefusalsDrill {
     } else if (roll <= 10) {
       refuse_token(std::string(48, '1'), "the token is not of this cluster");
     } else {
-      const boost::json::value made =
-          client_.json(member_, "POST", "/v1/cluster/tokens?lifetime=1");
+      const std::string target = "/v1/cluster/tokens?lifetime=1";
+      const auto is_refused = [&](const S3Answer& answer) {
+        return answer.status == 409 && answer.body.contains("leaves the time in doubt");
+      };
+      if (time_may_be_in_doubt(client_.cluster) && is_refused(client_.api(member_, "POST", target)))
+        return;
+      const boost::json::value made = client_.json(member_, "POST", target);
       client_.pause(1600ms);
       refuse_token(made.at("token").as_string().c_str(), "was used or has expired");
     }

@@ -163,6 +163,9 @@ bool OwnKeysWorkload::change(ApiClient& api, std::string_view method, const std:
   const ApiClient::Answer answer = api.retry_until_answered(method, target, body, stopped_);
   // The request was delayed for longer than the key was to live.
   if (answer.status == 400 && answer.body.find("has passed") != std::string::npos) return false;
+  if (answer.status == 400 && answer.body.contains("time has jumped") &&
+      time_may_be_in_doubt(cluster_))
+    return false;
   return api.expect("keys", answer, {200, 201, 204, 404, 409, 412}) && answer.status / 100 == 2;
 }
 

@@ -56,7 +56,9 @@ struct Reading {
   }
   template <typename T>
   Result<T> judge(std::string_view key, Result<T> read) const {
-    if (read.is(Code::kNotFound)) read = Status(Code::kCorrupt, read.status().message());
+    // These codes are about a file here. Callers would take them for answers about the object.
+    if (read.is(Code::kNotFound) || read.is(Code::kPermissionDenied))
+      read = Status(Code::kCorrupt, read.status().message());
     if (read.is(Code::kCorrupt)) damage->note(key);
     return read;
   }

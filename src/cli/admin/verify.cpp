@@ -67,7 +67,7 @@ void print_verified(const schema::Verification& report) {
   fmt::print("large bodies with bytes missing here: {}{}\n", report.incomplete_bodies,
              report.incomplete_bodies == 0 ? ""
              : repair                      ? " (no other node gives them now)"
-                                           : " (`drumlin admin repair` fetches them)");
+                                           : " (`drumlin admin repair` asks other nodes for them)");
   print_objects(report.incomplete_objects);
   print_coded(report);
   fmt::print("large bodies that nobody needs any more: {} (they go by themselves)\n",
@@ -77,8 +77,10 @@ void print_verified(const schema::Verification& report) {
     fmt::print("read: {} values, {} bytes; damaged: {}, of which {} are whole again\n",
                report.read_rows, report.read_bytes, report.damaged, report.mended);
   }
+  const bool lacks_files = !report.missing_files.empty() || !report.unreadable_files.empty();
   for (const std::string& name : report.damaged_objects) {
-    fmt::print("{} is damaged, and there is no good copy: {}\n", name_for_terminal(name),
+    fmt::print("{} is damaged, and there is no good copy: {}{}\n", name_for_terminal(name),
+               lacks_files ? "restore the files below. If that does not help, " : "",
                name.ends_with("an earlier version")   ? "delete the version that cannot be read"
                : name.ends_with("waits for a backup") ? "the next backup releases it"
                                                       : "upload it again");

@@ -137,7 +137,8 @@ void node_unreachable(const Facts& facts, Findings& out) {
                                dead ? ", and has been silent so long that it is emptied" : "",
                                absent_host_text(facts, node)),
                    "none while its shards have a majority, but its copies do not count",
-                   "start it, or open its peer port. Only if its disk is lost for good: " +
+                   "start it, restart it if it hangs, or open its peer port. Only if its disk is "
+                   "lost for good: " +
                        next_for_lost_node(facts, node)});
   }
 }
@@ -256,8 +257,9 @@ void clock_wrong(const Facts& facts, Findings& out) {
 }
 
 std::string span_text(Duration span) {
-  if (span >= 48h) return fmt::format("{} days", span / 24h);
-  if (span >= 2h) return fmt::format("{} hours", span / 1h);
+  // Rounded, because each node measures a slightly different step.
+  if (span >= 48h) return fmt::format("{} days", (span + 12h) / 24h);
+  if (span >= 2h) return fmt::format("{} hours", (span + 30min) / 1h);
   return span >= 2min ? fmt::format("{} minutes", span / 1min) : fmt::format("{} s", span / 1s);
 }
 
@@ -267,13 +269,16 @@ void clock_jumped(const Facts& facts, Findings& out) {
   const bool forward = size > Duration(0);
   const std::string until = left ? "for another " + span_text(*left)
                                  : "until a majority of the nodes has shown that time for a while";
-  out.push_back({fmt::format("the time has jumped {} by {}{}", forward ? "forward" : "back",
-                             span_text(std::chrono::abs(size)),
-                             forward ? ", or the node was stopped for that long" : ""),
-                 (forward ? "that span ends no time to live, lifecycle rule or retention "
-                          : "access keys end by the former time ") +
-                     until,
-                 "check NTP on all nodes; if the date is right, wait"});
+  out.push_back(
+      {fmt::format("the time has jumped {} by {}{}", forward ? "forward" : "back",
+                   span_text(std::chrono::abs(size)),
+                   forward ? ", or the node was stopped for that long" : ""),
+       (forward ? "that span ends no time to live, lifecycle rule or retention "
+                : "access keys end by the former time ") +
+           until,
+       forward ? "check the date on all nodes. If it is wrong, correct it before then, or what "
+                 "seems due is deleted; if it is right, wait"
+               : "check NTP on all nodes; if the date is right, wait"});
 }
 
 void host_shared(const Facts& facts, Findings& out) {

@@ -115,8 +115,9 @@ void bodies_missing(const Facts& facts, Findings& out) {
       {counted(facts.bodies_given_up, "large body lacks", "large bodies lack") +
            " chunks that no other node has given",
        "their objects may not be readable",
-       "start all nodes, mount all drives, and adopt former ones with `drumlin admin drive "
-       "add --adopt`; then `drumlin admin repair` fetches the chunks, or names the objects"});
+       "start all nodes, mount all drives, copy back the files that were taken from large/, and "
+       "adopt former drives with `drumlin admin drive add --adopt`; then `drumlin admin repair` "
+       "fetches the chunks, or names the objects"});
 }
 
 void bodies_on_absent_drive(const Facts& facts, Findings& out) {
@@ -159,6 +160,11 @@ void files_not_checked(const Facts& facts, Findings& out) {
 
 void objects_damaged(const Facts& facts, Findings& out) {
   if (!facts.has_unrepairable) return;
+  if (!facts.files.unreadable.empty()) {
+    out.push_back({"the files of objects cannot be read here, and no other node has given a copy",
+                   "reads of them may fail", kNextForUnreadableFiles});
+    return;
+  }
   if (!facts.files.lost.empty()) {
     out.push_back({"objects have lost their files here, and no other node has given a copy",
                    "reads of them may fail",

@@ -25,9 +25,12 @@ Conditions judge_verification(const schema::Verification& report) {
          kNextForUnreadableFiles});
   }
   if (!report.damaged_objects.empty() || report.damaged > report.mended) {
+    const bool lacks_files = !report.missing_files.empty() || !report.unreadable_files.empty();
+    const std::string first =
+        lacks_files ? "restore the files that are missing or not readable. Otherwise " : "";
     add("objects_damaged", Severity::kCritical,
         {"objects are damaged here, and no other node has given a good copy",
-         "reads of them may fail", kNextForDamagedObjects});
+         "reads of them may fail", first + kNextForDamagedObjects});
   }
   if (!report.wrong.empty()) {
     add("metadata_inconsistent", Severity::kCritical,
@@ -37,7 +40,8 @@ Conditions judge_verification(const schema::Verification& report) {
   if (report.incomplete_bodies > 0 || report.incomplete_coded_bodies > 0) {
     add("bodies_incomplete", Severity::kWarning,
         {"large bodies lack their copy or a fragment here", "none while other nodes have them",
-         "with all nodes running and all drives mounted, run `drumlin admin repair`"});
+         "with all nodes running and all drives mounted, run `drumlin admin repair`. If files of "
+         "large/ were moved away, copy them back"});
   }
   if (report.lost_shards > 0) {
     add("entries_lost", Severity::kWarning,

@@ -5,7 +5,7 @@
 namespace drumlin::replica {
 namespace {
 
-constexpr size_t kMaxListedFragments = 256 << 10;
+constexpr size_t kMaxListedFragments = 128 << 10;
 
 // Attempt 0 would name a whole copy.
 Result<drives::FileId> checked_file_of(const Services& services, const FragmentId& id) {
@@ -93,6 +93,7 @@ Result<ListedFragments> Holder::on(const ListFragments& request) {
       break;
     }
     out.fragments.emplace_back(id.body, id.attempt);
+    out.file_bytes.push_back(file.bytes);
   }
   return out;
 }

@@ -85,27 +85,25 @@ Status Inspection::check_unmoved(const shard::Stripes& now) const {
   return {};
 }
 
-bool Inspection::is_listed(const shard::StripeSet& set, uint32_t slot, uint64_t body,
-                           uint64_t attempt) const {
+bool Inspection::is_listed(const shard::StripeSet& set, uint32_t slot,
+                           const shard::LargeBody& body) const {
   const auto listing = listed_.find({set.id, slot});
-  return listing != listed_.end() &&
-         std::ranges::binary_search(listing->second.fragments, std::pair(body, attempt));
+  return listing != listed_.end() && listing->second.has(set, body);
+}
+
+shard::Verdict Inspection::verdict_of_stray(const shard::FragmentName& name,
+                                            const shard::LargeBody& body) const {
+  const shard::StripeSet* const set = stripes_.find(body.coding.set);
+  if (set == nullptr || !is_listed(*set, name.slot, body)) return shard::Verdict::kNeeded;
+  for (uint32_t slot = 0; slot < set->slots.size(); ++slot) {
+    if (!is_listed(*set, slot, body)) return shard::Verdict::kStray;
+  }
+  return shard::Verdict::kGarbage;
 }
 
 Result<Verdicts> Inspection::release_strays(const CheckFragments& request) {
   DRUMLIN_TRY(read_sets());
   list_holders();
-  // Only the body's own set can list its attempt.
-  const auto verdict_of_stray = [&](const shard::FragmentName& name) {
-    for (const shard::StripeSet& set : stripes_.sets) {
-      if (!is_listed(set, name.slot, name.body, name.attempt)) continue;
-      for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
-        if (!is_listed(set, slot, name.body, name.attempt)) return shard::Verdict::kStray;
-      }
-      return shard::Verdict::kGarbage;
-    }
-    return shard::Verdict::kNeeded;
-  };
   const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<Verdicts> {
     DRUMLIN_ASSIGN(const shard::Stripes now, shard::read_stripes(view, keys));
     DRUMLIN_TRY(check_unmoved(now));
@@ -113,7 +111,10 @@ Result<Verdicts> Inspection::release_strays(const CheckFragments& request) {
     for (const shard::FragmentName& name : request.fragments) {
       DRUMLIN_ASSIGN(shard::Verdict verdict,
                      shard::judge_fragment(view, keys, now, applied_, name, request.node));
-      if (verdict == shard::Verdict::kStray) verdict = verdict_of_stray(name);
+      if (verdict == shard::Verdict::kStray) {
+        DRUMLIN_ASSIGN(const auto body, shard::body_of_fragment(view, keys, name));
+        verdict = body ? verdict_of_stray(name, *body) : shard::Verdict::kUndecided;
+      }
       out.each.push_back(static_cast<uint8_t>(verdict));
     }
     return out;
@@ -152,7 +153,7 @@ Result<InspectedShard> Inspection::inspect(const InspectShard& request) {
     uint32_t elsewhere = 0;
     bool lacks_here = false;
     for (uint32_t slot = 0; set != nullptr && slot < set->slots.size(); ++slot) {
-      if (is_listed(*set, slot, body.number, attempt)) {
+      if (is_listed(*set, slot, body)) {
         ++placed;
         continue;
       }

@@ -25,7 +25,9 @@ class Inspection {
   Status read_sets();
   void list_holders();
   Status check_unmoved(const shard::Stripes& now) const;
-  bool is_listed(const shard::StripeSet& set, uint32_t slot, uint64_t body, uint64_t attempt) const;
+  bool is_listed(const shard::StripeSet& set, uint32_t slot, const shard::LargeBody& body) const;
+  shard::Verdict verdict_of_stray(const shard::FragmentName& name,
+                                  const shard::LargeBody& body) const;
 
   Services& services_;
   Group& group_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "drives/body_file.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::replica {
@@ -25,6 +26,17 @@ Result<StoreCell> StoreCell::decode(const Blob& request) {
   return cell;
 }
 
+// Two drives of a node may have a file of the same name.
+bool ListedFragments::has(const shard::StripeSet& set, const shard::LargeBody& body) const {
+  const auto found =
+      std::ranges::equal_range(fragments, std::pair(body.number, body.coding.attempt));
+  if (found.empty() || file_bytes.size() != fragments.size()) return !found.empty();
+  const coding::Geometry geometry = set.geometry_of(body);
+  const auto first = file_bytes.begin() + (found.begin() - fragments.begin());
+  return *std::max_element(first, first + std::ssize(found)) >=
+         drives::file_bytes(geometry.fragment_bytes(), geometry.chunk_bytes);
+}
+
 Result<ListedFragments> list_fragments(const rpc::Nodes& nodes, NodeId node, ListFragments request,
                                        Instant deadline) {
   ListedFragments out;
@@ -32,6 +44,7 @@ Result<ListedFragments> list_fragments(const rpc::Nodes& nodes, NodeId node, Lis
     DRUMLIN_ASSIGN(const auto page, nodes.call(node, request, deadline));
     if (request.from_body == 0) out.epoch = page.epoch;
     out.fragments.insert(out.fragments.end(), page.fragments.begin(), page.fragments.end());
+    out.file_bytes.insert(out.file_bytes.end(), page.file_bytes.begin(), page.file_bytes.end());
     request.from_body = page.next_body;
   } while (request.from_body != 0);
   return out;

@@ -64,9 +64,15 @@ struct ListedFragments {
   uint64_t epoch = 0;                                    // of the shard, before the listing began
   std::vector<std::pair<uint64_t, uint64_t>> fragments;  // body and attempt, in order
   uint64_t next_body = 0;  // first body number of the next page; 0: this is the last page
-  void fields(auto& a) { a(epoch, fragments, next_body); }
+  std::vector<uint64_t> file_bytes = {};  // by `fragments`; empty from earlier releases
+  // Whether the body's fragment is listed, and its file is not too short. `set`: the body's.
+  bool has(const shard::StripeSet& set, const shard::LargeBody& body) const;
+  void fields(auto& a) {
+    a(epoch, fragments, next_body);
+    a.added(1, file_bytes);
+  }
 };
-// The fragments of one assignment that are complete and not known to be damaged.
+// The fragments of one assignment that were completed and are not known to be damaged.
 struct ListFragments {
   static constexpr rpc::Kind kKind{
       .number = 28, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};

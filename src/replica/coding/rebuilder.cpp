@@ -80,11 +80,12 @@ Status Rebuilder::compare(const Epochs& epochs) {
   }
   if (listed.empty()) return {};
   // Retired bodies are not worth a repair, but a move must not take them from their readers.
-  const auto note_missing = [&](const shard::LargeBody& body, bool retired) {
+  const auto note_missing = [&, stripes = context_.stripes](const shard::LargeBody& body,
+                                                            bool retired) {
+    const shard::StripeSet* const set = stripes.find(body.coding.set);
     for (auto& [target, each] : listed) {
       if (body.coding.set == target.set && (!retired || successors.contains(target)) &&
-          !std::ranges::binary_search(each.first.fragments,
-                                      std::pair(body.number, body.coding.attempt))) {
+          (set == nullptr || !each.first.has(*set, body))) {
         each.second.missing.insert(each.second.missing.end(), body.number);
       }
     }

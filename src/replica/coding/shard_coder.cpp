@@ -276,6 +276,15 @@ CodingReport ShardCoder::report(const Rebuilder::Epochs& epochs) const {
   if (!out.refilling.empty()) out.shards = 0;
   out.refilling.insert(health_.lacking.begin(), health_.lacking.end());
   if (reported_policy_ != context_.parts.services.cluster.coding().changes) out.shards = 0;
+  // Sets with one data slot stand for whole copies. After a rise of the replicas, their bodies have too
+  // few until they are converted.
+  uint64_t with_too_few = 0;
+  for (const shard::StripeSet& set : context_.stripes.sets) {
+    if (set.scheme.data == 1 && set.bodies > 0 && set.scheme.parity < goal().scheme.parity)
+      with_too_few += set.bodies;
+  }
+  out.degraded_bodies = std::max(out.degraded_bodies, with_too_few);
+  out.backlog_bodies = std::max(out.backlog_bodies, with_too_few);
   return out;
 }
 

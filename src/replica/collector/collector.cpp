@@ -4,6 +4,7 @@
 #include <set>
 
 #include "replica/coding/decisions.h"
+#include "replica/collector/read_back.h"
 #include "replica/group.h"
 #include "replica/repair/check_interval.h"
 
@@ -162,7 +163,7 @@ void Collector::collect_copies(uint32_t shard, Cancellation& stop) {
   if (cleared) work.copies_in_doubt = 0;
 }
 
-void Collector::collect_fragments(uint32_t shard, const Cancellation& stop) {
+void Collector::collect_fragments(uint32_t shard, Cancellation& stop) {
   Work& work = work_[shard];
   const Instant began = services_.runtime.clock().now();
   if (began >= work.all_due) check({shard, 0, {}});
@@ -233,7 +234,7 @@ Result<FoundStrays> Collector::find(const FindStrays& request) {
   return out;
 }
 
-void Collector::judge_doubts(uint32_t shard, const Cancellation& stop) {
+void Collector::judge_doubts(uint32_t shard, Cancellation& stop) {
   if (!list(shard).ok()) return;
   Work& work = work_[shard];
   const bool with_strays = services_.runtime.clock().now() >= work.strays_due;
@@ -247,7 +248,7 @@ void Collector::judge_doubts(uint32_t shard, const Cancellation& stop) {
   });
   if (strays.empty()) return;
   in_batches(strays, kMaxStraysInMessage, [&](const std::vector<drives::FileId>& batch) {
-    return !stop.cancelled() && release(shard, batch);
+    return !stop.cancelled() && release(shard, batch, stop);
   });
   const bool kept = std::ranges::any_of(
       strays, [&](const drives::FileId& id) { return work.files.contains(id); });
@@ -288,15 +289,19 @@ bool Collector::judge(uint32_t shard, const std::vector<drives::FileId>& files,
 }
 
 // False: no leader has answered.
-bool Collector::release(uint32_t shard, const std::vector<drives::FileId>& strays) {
+bool Collector::release(uint32_t shard, const std::vector<drives::FileId>& strays,
+                        Cancellation& stop) {
   const auto verdicts =
       ask_leader(services_.runtime, services_.nodes, possible_leaders(services_, shard),
                  ReleaseStrays{question(shard, strays)});
   if (!verdicts.ok() || verdicts->each.size() != strays.size()) return false;
   for (size_t i = 0; i < strays.size(); ++i) {
     const bool is_complete = verdicts->each[i] == static_cast<uint8_t>(Verdict::kGarbage);
-    if (const auto proof =
-            decide(strays[i], is_complete ? Testimony::kStored : Testimony::kUnknown).proof) {
+    const Testimony holder =
+        is_complete
+            ? read_back_fragment(services_, possible_leaders(services_, shard), strays[i], stop)
+            : Testimony::kUnknown;
+    if (const auto proof = decide(strays[i], holder).proof) {
       remove(*proof);
     } else {
       services_.runtime.probe("coding.stray_kept");

@@ -5,7 +5,8 @@
 //   a fragment that is garbage        goes if a majority of the voters say so, since one replica
 //                                     with a wrong state could otherwise destroy all fragments
 //   a fragment that is a stray        goes if the leader also finds all fragments of its body at
-//                                     their holders. Until then readers and rebuilders can use it
+//                                     their holders, and its own was read back (read_back.h). Until
+//                                     then readers and rebuilders can use it
 //   a partial file that is idle       is closed, and judged like a complete one
 //
 // It asks about the fragments that leaders name, about new ones, and about all at the start, after
@@ -82,12 +83,12 @@ class Collector {
   };
   void close_idle_files();
   void collect_copies(uint32_t shard, Cancellation& stop);
-  void collect_fragments(uint32_t shard, const Cancellation& stop);
+  void collect_fragments(uint32_t shard, Cancellation& stop);
   Status list(uint32_t shard);
-  void judge_doubts(uint32_t shard, const Cancellation& stop);
+  void judge_doubts(uint32_t shard, Cancellation& stop);
   bool judge(uint32_t shard, const std::vector<drives::FileId>& files,
              std::vector<drives::FileId>& strays);
-  bool release(uint32_t shard, const std::vector<drives::FileId>& strays);
+  bool release(uint32_t shard, const std::vector<drives::FileId>& strays, Cancellation& stop);
   void remove(const drives::DeletionProof& proof);
   CheckFragments question(uint32_t shard, const std::vector<drives::FileId>& files);
   std::vector<std::vector<shard::Verdict>> ask_voters(const CheckFragments& request);

@@ -223,7 +223,15 @@ Census Verifier::check(Group& group) {
   for (size_t i = 0; census.ok() && i < census->lacking.size(); ++i)
     lacking.push_back(census->lacking[i].number);
   name_owners(group, lacking, report_.incomplete_objects);
-  std::string wrong = census.ok() ? "" : census.status().message();
+  // A directory that cannot be listed says nothing about the metadata.
+  const bool is_unchecked = !census.ok() && !census.is(Code::kCorrupt);
+  if (is_unchecked) {
+    std::string what =
+        fmt::format("the large bodies of shard {}: {}", shard, census.status().message());
+    if (report_.unchecked.size() < kMaxNamed && !std::ranges::contains(report_.unchecked, what))
+      report_.unchecked.push_back(std::move(what));
+  }
+  std::string wrong = census.ok() || is_unchecked ? "" : census.status().message();
   if (wrong.empty()) wrong = owners.ok() ? *owners : owners.status().message();
   if (!wrong.empty() && report_.wrong.empty()) {
     report_.wrong = "shard " + std::to_string(shard) + ": " + wrong;

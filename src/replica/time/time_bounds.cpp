@@ -12,8 +12,9 @@ bool is_small(Duration step) {
 }  // namespace
 
 std::optional<TimeBounds::Record> TimeBounds::record(Instant now) const {
-  if (!counted_) return std::nullopt;
-  return Record{*counted_ + now.time_since_epoch(), was_awaiting_};
+  if (counted_) return Record{*counted_ + now.time_since_epoch(), was_awaiting_};
+  if (assumed_) return Record{assumed_->earliest + now.time_since_epoch()};
+  return std::nullopt;
 }
 
 void TimeBounds::resume(Instant now, Record record) {
@@ -25,13 +26,21 @@ void TimeBounds::resume(Instant now, Record record) {
 void TimeBounds::observe(Instant now, TimeRange shown, Witnesses witnesses) {
   const WallTime low = shown.earliest - now.time_since_epoch();
   const WallTime high = shown.latest - now.time_since_epoch();
+  // The node has run since it made its assumption, so the stop explains no further time.
+  if (assumed_ && low - assumed_->earliest > kSmallStep) count(assumed_->earliest);
   const WallTime at_zero = std::clamp(counted_.value_or(low), low, high);
   const Duration step = at_zero - counted_.value_or(at_zero);
   const bool majority = witnesses == Witnesses::kMajority;
-  const bool is_stop = starting_ && step >= -kSmallStep && step <= options_.ordinary_stop;
+  const bool is_stop = may_be_stop(at_zero);
   shown_ = at_zero;
   has_witnesses_ = witnesses != Witnesses::kFew;
   provisional_ = has_witnesses_ && is_stop && !(majority && is_small(high - low));
+  if (provisional_) {
+    if (!assumed_) assumed_ = {at_zero, at_zero};
+    if (is_small(at_zero - assumed_->earliest)) assumed_->earliest = at_zero;
+    // Of two clocks that differ, the later one may be right.
+    assumed_->latest = std::max(assumed_->earliest, may_be_stop(high) ? high : at_zero);
+  }
   if (!majority || provisional_) step_since_ = kNever;
   if (!has_witnesses_ || provisional_) return;
   if (!is_small(step) && !is_stop) {
@@ -48,9 +57,15 @@ void TimeBounds::observe(Instant now, TimeRange shown, Witnesses witnesses) {
   count(at_zero);
 }
 
+bool TimeBounds::may_be_stop(WallTime at_zero) const {
+  const Duration step = at_zero - counted_.value_or(at_zero);
+  return starting_ && step >= -kSmallStep && step <= options_.ordinary_stop;
+}
+
 void TimeBounds::count(WallTime at_zero) {
   counted_ = at_zero;
-  starting_ = was_awaiting_ = false;
+  assumed_.reset();
+  starting_ = was_awaiting_ = provisional_ = false;
   step_since_ = kNever;
 }
 
@@ -65,6 +80,12 @@ void TimeBounds::confirm_stop(Instant now, WallTime counted_elsewhere) {
   count(step_to_);
 }
 
+void TimeBounds::share_doubt(Instant now, WallTime counted_elsewhere) {
+  const std::optional<Record> own = record(now);
+  if (!own || !is_small(own->counted - counted_elsewhere))
+    count(counted_elsewhere - now.time_since_epoch());
+}
+
 WallTime TimeBounds::without_last_step(Instant now, WallTime time) const {
   const WallTime earliest = range(now, time).earliest;
   return earliest < time ? earliest : time - last_step_;
@@ -72,9 +93,10 @@ WallTime TimeBounds::without_last_step(Instant now, WallTime time) const {
 
 TimeRange TimeBounds::range(Instant now, WallTime time) const {
   const WallTime at_zero = time - now.time_since_epoch();
-  const WallTime counted = (provisional_ ? shown_ : counted_).value_or(at_zero);
+  const TimeRange assumed = assumed_.value_or(TimeRange{at_zero, at_zero});
+  const WallTime counted = provisional_ || !counted_ ? assumed.earliest : *counted_;
   const Duration before = at_zero - std::min({at_zero, counted, shown_.value_or(at_zero)});
-  const Duration after = std::max(at_zero, counted) - at_zero;
+  const Duration after = std::max({at_zero, counted, assumed.latest}) - at_zero;
   return {is_small(before) ? time : time - before, is_small(after) ? time : time + after};
 }
 

@@ -5,7 +5,8 @@
 // It keeps the counted time, which follows the monotonic clock and small steps of the wall clocks.
 // After a large step the true time may be the counted one or the one that the clocks show. The step
 // counts once a majority of the clocks has shown it without a break for `step_wait`. At a start the
-// counted time is the recorded one, and a step of up to `ordinary_stop` counts at once.
+// counted time is the recorded one, and a step of up to `ordinary_stop` counts at once. Until a
+// majority agrees on that step it is only assumed, and what the clocks add to it is a new step.
 #pragma once
 
 #include <optional>
@@ -54,6 +55,9 @@ class TimeBounds {
   bool doubts_its_stop() const;
   // Ends that doubt if other nodes, which have kept running, have counted up to the same time.
   void confirm_stop(Instant now, WallTime counted_elsewhere);
+  // For a node that began without a record: it shares the doubt of the other nodes, which have seen
+  // a step that it has missed. `counted_elsewhere`: their time that is nearest to its own.
+  void share_doubt(Instant now, WallTime counted_elsewhere);
 
   // `time`: the node's best guess, which is always within the range. Without a large step both ends
   // are exactly that time.
@@ -70,19 +74,21 @@ class TimeBounds {
   std::optional<Step> step(Instant now) const;
 
  private:
+  bool may_be_stop(WallTime at_zero) const;
   void count(WallTime at_zero);
 
   Options options_;
-  // Both are wall times at which the monotonic clock was zero.
+  // These are wall times at which the monotonic clock was zero.
   std::optional<WallTime> counted_;
   std::optional<WallTime> shown_;
-  bool provisional_ = false;     // `shown_` stands in for `counted_`, until a majority agrees
-  bool was_awaiting_ = false;    // a step forward, when the node stopped or since
-  bool starting_ = true;         // the length of the stop is not known yet
-  bool has_witnesses_ = false;   // at the last observation
-  Duration last_step_{};         // the last large step since the start, if it has counted
-  WallTime step_to_{};           // `shown_` when a majority last showed the step
-  Instant step_since_ = kNever;  // when a majority began to show it
+  std::optional<TimeRange> assumed_;  // at the start, from clocks that are no agreeing majority
+  bool provisional_ = false;          // `assumed_` stands in for `counted_`
+  bool was_awaiting_ = false;         // a step forward, when the node stopped or since
+  bool starting_ = true;              // the length of the stop is not known yet
+  bool has_witnesses_ = false;        // at the last observation
+  Duration last_step_{};              // the last large step since the start, if it has counted
+  WallTime step_to_{};                // `shown_` when a majority last showed the step
+  Instant step_since_ = kNever;       // when a majority began to show it
 };
 
 }  // namespace drumlin::replica

@@ -1,9 +1,10 @@
 // TimeRecorder: keeps the counted time (time_bounds.h) in a file of the data directory, so that the
 // next start can tell an ordinary stop from a clock that has jumped. See docs/formats/recovery.md.
-// After a long stop it asks the nodes that have kept running.
+// After a long stop, and without a record, it asks the nodes that have kept running.
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "replica/cluster_time.h"
 #include "replica/services.h"
@@ -11,7 +12,8 @@
 
 namespace drumlin::replica {
 
-// kUnavailable: the node has had no record, and has simply believed the clocks a short time ago.
+// kUnavailable: the node has had no record, has simply believed the clocks a short time ago, and
+// has seen no step since.
 struct GetCountedTime {
   static constexpr rpc::Kind kKind{.number = 100,
                                    .lane = rpc::Lane::kBulk,
@@ -36,11 +38,14 @@ class TimeRecorder {
   void run(Cancellation& stop);
 
  private:
-  void ask_other_nodes();
+  std::vector<WallTime> ask_other_nodes();
+  void confirm_stop();
+  void learn_of_missed_step();
 
   Services& services_;
   ClusterTime& clocks_;
   Instant answers_from_ = kNever;
+  int questions_left_ = 0;  // for learn_of_missed_step()
 };
 
 }  // namespace drumlin::replica

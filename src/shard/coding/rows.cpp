@@ -58,19 +58,23 @@ Result<std::optional<Layout>> layout_of(const kv::View& view, const Keys& keys, 
   return std::optional(Layout{std::move(*found), *set, retired});
 }
 
+Result<std::optional<LargeBody>> body_of_fragment(const kv::View& view, const Keys& keys,
+                                                  const FragmentName& fragment) {
+  DRUMLIN_ASSIGN(auto body,
+                 read_value<LargeBody>(view, keys.large_body(fragment.body), "large body"));
+  if (body && body->coding.attempt == fragment.attempt) return body;
+  DRUMLIN_ASSIGN(
+      auto retired,
+      read_value<RetiredBody>(view, keys.retired(fragment.body, fragment.attempt), "retired body"));
+  return retired ? std::optional(std::move(retired->body)) : std::nullopt;
+}
+
 Result<Verdict> judge_fragment(const kv::View& view, const Keys& keys, const Stripes& stripes,
                                LogIndex applied, const FragmentName& fragment, uint64_t node) {
   const LogIndex named_at = begun_at(std::max(fragment.attempt, fragment.assignment));
   if (applied < named_at || fragment.attempt == stripes.attempt) return Verdict::kUndecided;
-  DRUMLIN_ASSIGN(auto body,
-                 read_value<LargeBody>(view, keys.large_body(fragment.body), "large body"));
-  if (!body || body->coding.attempt != fragment.attempt) {
-    DRUMLIN_ASSIGN(auto retired,
-                   read_value<RetiredBody>(view, keys.retired(fragment.body, fragment.attempt),
-                                           "retired body"));
-    if (!retired) return Verdict::kGarbage;
-    body = std::move(retired->body);
-  }
+  DRUMLIN_ASSIGN(const auto body, body_of_fragment(view, keys, fragment));
+  if (!body) return Verdict::kGarbage;
   const StripeSet* const set = stripes.find(body->coding.set);
   // The row of the sets was lost, and the fragment may be needed to restore the body.
   if (set == nullptr || fragment.slot >= set->slots.size()) return Verdict::kNeeded;

@@ -29,6 +29,9 @@ struct FragmentName {
   uint64_t assignment = 0;
   void fields(auto& a) { a(body, attempt, slot, assignment); }
 };
+// The live or retired body with the fragment's number and attempt, if there is one.
+Result<std::optional<LargeBody>> body_of_fragment(const kv::View& view, const Keys& keys,
+                                                  const FragmentName& fragment);
 // kStray: its body still has this fragment, but the slot is another node's, or was assigned again.
 // The bytes are the same wherever they lie, so they may be the last ones of that slot.
 enum class Verdict : uint8_t { kUndecided, kNeeded, kGarbage, kStray };
