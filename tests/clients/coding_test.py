@@ -328,7 +328,7 @@ class Changes(WithCoding):
         self.world.cluster.settings["limits.coding_bytes_per_s"] = "1"
         self.world.cluster.start()
         admin(nodes[0], "replicas", 3)
-        self.assertGreater(await_coding(self.world)["degraded_bodies"], 0)
+        wait_until("bodies are degraded", lambda: ask(self.world, "/v1/coding")["degraded_bodies"] > 0)
         self.assertIn("lost redundancy", admin(nodes[0], "doctor", check=False).stdout)
         self.done()
 

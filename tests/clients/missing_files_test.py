@@ -176,16 +176,13 @@ class ThreeNodes(WithMissingFiles):
 
     def test_a_node_that_may_not_read_its_segments_gets_the_bodies_from_the_others(self) -> None:
         nodes = self.begin(3)
-        for node in nodes:
-            self.stop(node)
+        self.stop(*nodes)
         for node in nodes[:2]:
             for path in self.files(node, self.folder):
                 if path.stat().st_nlink == 1:
                     path.chmod(0)
-        for node in nodes:
-            node.start()
-        for at, node in enumerate(nodes):
-            node.wait_ready()
+        self.start_again(*nodes)
+        for at in range(len(nodes)):
             self.read_all(at)
         self.done()
 

@@ -20,7 +20,11 @@ Result<Done> BucketRequests::on(store::CheckBucket& request, const Call& call) {
   // The cached record may be stale, and no partition is asked that would detect it.
   DRUMLIN_ASSIGN(const auto now, access_.lookup_for(request.bucket, request.key, call,
                                                     /*fresh=*/true, ObjectCheck::kDeferred));
-  DRUMLIN_TRY(access_.policies().takes(now, request.acl));
+  const Status takes = access_.policies().takes(now, request.acl);
+  // As in lookup_for(): no later request may get through by the settings from before this refusal.
+  if (!takes.ok() && now.state == shard::BucketState::kReopening)
+    DRUMLIN_TRY(access_.ask_router([&] { return buckets_.complete_change(now, call.deadline); }));
+  DRUMLIN_TRY(takes);
   return Done{};
 }
 
