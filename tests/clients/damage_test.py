@@ -4,6 +4,7 @@ import glob
 import hashlib
 import json
 import os
+import pathlib
 import random
 import re
 import signal
@@ -46,6 +47,16 @@ class Damage(WorldTest):
         while not true():
             self.assertLess(time.monotonic(), end, what)
             time.sleep(0.2)
+
+    def flip_in_segment(self, node, body, offset):
+        def places():
+            files = pathlib.Path(node.data).glob("segments/*.seg")
+            return [(path, at) for path in files if (at := path.read_bytes().find(body)) >= 0]
+
+        # A node answers from its log, and writes the segment a moment later.
+        self.wait_for("the body is in no segment", places)
+        ((path, at),) = places()
+        flip(path, at + offset)
 
     def kill(self, node):
         time.sleep(REST_S)
@@ -221,7 +232,8 @@ class AloneWithFiles(Damage):
         os.remove(path)
         found = self.admin(self.world.nodes[0], "verify", "--deep")
         self.assertEqual(found.returncode, 1, found.stdout)
-        self.assertIn("films/dir/film.mp4 is damaged, and there is no good copy: upload it again\n", found.stdout)
+        self.assertIn("films/dir/film.mp4 is damaged, and there is no good copy: restore the files below. "
+                      "If that does not help, upload it again\n", found.stdout)
 
 
 class Alone(Damage):
@@ -232,11 +244,7 @@ class Alone(Damage):
         s3 = self.world.s3(0, retries=1)
         s3.create_bucket(Bucket="photos")
         s3.put_object(Bucket="photos", Key="cat.jpg", Body=body_of("cat"))
-        for path in glob.glob(os.path.join(node.data, "segments", "*.seg")):
-            with open(path, "rb") as file:
-                at = file.read().find(body_of("cat")[:1000])
-            if at >= 0:
-                flip(path, at + 100)
+        self.flip_in_segment(node, body_of("cat"), 100)
         says = "photos/cat.jpg is damaged, and there is no good copy: upload it again\n"
         for words in (("verify", "--deep"), ("verify",), ("repair",)):
             found = self.admin(node, *words)
@@ -301,14 +309,7 @@ class Alone(Damage):
         s3.create_bucket(Bucket="bodies")
         for name in "abc":
             s3.put_object(Bucket="bodies", Key=name, Body=body_of(name))
-        hit = 0
-        for path in glob.glob(os.path.join(node.data, "segments", "*.seg")):
-            with open(path, "rb") as file:
-                at = file.read().find(body_of("b"))
-            if at >= 0:
-                flip(path, at + 2999)
-                hit += 1
-        self.assertEqual(hit, 1)
+        self.flip_in_segment(node, body_of("b"), 2999)
         with self.assertRaises(botocore.exceptions.ClientError) as refused:
             s3.get_object(Bucket="bodies", Key="b")
         self.assertEqual(refused.exception.response["ResponseMetadata"]["HTTPStatusCode"], 500)

@@ -40,7 +40,8 @@ CHANGES: tuple[tuple[str, str, Json], ...] = (
 VIEWS = """status buckets migrations health can-stop copies verify segments shards/0/log history slow-requests cluster
     cluster/events cluster/nodes/1 drives coding site remotes users users/ann keys?user=ann policies
     users/ann/allowed?action=s3:ListBucket&bucket=photos policies/all groups groups/staff tenants usage
-    access/public session session/providers kv kv/values namespaces/values transactions consumers?namespace=values""".split()
+    access/public session session/providers kv kv/values namespaces/values transactions
+    consumers?namespace=values""".split()
 
 
 def members_of(value: Json, path: str) -> set[str]:
