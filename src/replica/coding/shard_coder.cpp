@@ -276,8 +276,8 @@ CodingReport ShardCoder::report(const Rebuilder::Epochs& epochs) const {
   if (!out.refilling.empty()) out.shards = 0;
   out.refilling.insert(health_.lacking.begin(), health_.lacking.end());
   if (reported_policy_ != context_.parts.services.cluster.coding().changes) out.shards = 0;
-  // Sets with one data slot stand for whole copies. After a rise of the replicas, their bodies have too
-  // few until they are converted.
+  // Sets with one data slot stand for whole copies. After a rise of the replicas, their bodies
+  // have too few until they are converted.
   uint64_t with_too_few = 0;
   for (const shard::StripeSet& set : context_.stripes.sets) {
     if (set.scheme.data == 1 && set.bodies > 0 && set.scheme.parity < goal().scheme.parity)
