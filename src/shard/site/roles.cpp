@@ -158,6 +158,10 @@ Status raise_floor(Context& c, const SetSite& set) {
 
 bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload) {
   if (takes_writes(site.role)) return true;
+  // A Prepare that only checks may be the last vote of a transaction that writes in other shards.
+  // It would then commit after the cut that a switch takes for the last one.
+  if (site.role == SiteRole::kFrozen && level >= kTimeBounds && holds_alternative<Prepare>(payload))
+    return false;
   return payload.visit([&]<typename T>(const T& command) {
     if constexpr (requires { command.operations; }) {
       return std::ranges::all_of(command.operations, [](const Operation& op) {

@@ -3,6 +3,7 @@
 
 #include "shard/invariants/row_owners.h"
 #include "shard/site/items.h"
+#include "shard/site/roles.h"
 #include "shard/txn/codec.h"
 #include "tests/shard/replica.h"
 
@@ -185,6 +186,16 @@ TEST_F(TwoSites, ShardsRefuseWritesByThemselves) {
     EXPECT_EQ(primary_.run(put("a", "")).code, Code::kReadOnly);
     EXPECT_EQ(primary_.run(del("a")).code, Code::kReadOnly);
   }
+}
+
+TEST(SiteRoles, AFrozenShardVotesForNoTransactionEvenIfItOnlyChecksThere) {
+  Prepare prepare;
+  prepare.operations.emplace_back().kind = Operation::Kind::kCheck;
+  ShardSite site;
+  site.role = SiteRole::kFrozen;
+  EXPECT_FALSE(role_admits(site, kNewestLevel, Payload(prepare)));
+  site.role = SiteRole::kStandby;
+  EXPECT_TRUE(role_admits(site, kNewestLevel, Payload(prepare))) << "it serves reads";
 }
 
 TEST_F(TwoSites, ThePrimarySaysWhatItCannotServe) {
