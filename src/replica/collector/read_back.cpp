@@ -50,10 +50,8 @@ drives::Testimony read_back_fragment(Services& services, const std::vector<NodeI
   // The stray itself is no witness.
   std::vector<shard::Assignment> tried = {{services.options.self.value(), stray.assignment}};
   size_t unknown_to = 0;
-  size_t asked = 0;
   for (const NodeId node : replicas) {
     if (!services.nodes.connected(node) || stop.cancelled()) continue;
-    ++asked;
     auto got = services.nodes.call(node, GetLayout{stray.shard, stray.body},
                                    after(services.runtime.clock(), kReadBackTimeout));
     if (got.is(Code::kNotFound) || (got.ok() && got->layout.body.coding.attempt != stray.attempt)) {
@@ -67,7 +65,8 @@ drives::Testimony read_back_fragment(Services& services, const std::vector<NodeI
     if (read_all_cells(services, {stray.shard, std::move(got->layout)}, stray.slot, stop).ok())
       return drives::Testimony::kStored;
   }
-  const bool is_gone = asked > 0 && unknown_to == asked && !stop.cancelled();
+  // One that is away may be the only one that has applied the coding of the body.
+  const bool is_gone = unknown_to > 0 && unknown_to == replicas.size();
   return is_gone ? drives::Testimony::kUnneeded : drives::Testimony::kUnknown;
 }
 

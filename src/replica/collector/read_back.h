@@ -12,8 +12,8 @@
 namespace drumlin::replica {
 
 // kStored: the holder of the stray's slot has just given all its bytes with the right checksums.
-// kUnneeded: none of `replicas` knows that fragment any more. A holder that finds damage on the way
-// reports it to the leader, which rebuilds the fragment. Yields.
+// kUnneeded: all `replicas` say that they have no such fragment. A holder that finds damage on the
+// way reports it to the leader, which rebuilds the fragment. Yields.
 drives::Testimony read_back_fragment(Services& services, const std::vector<NodeId>& replicas,
                                      const drives::FileId& stray, Cancellation& stop);
 
