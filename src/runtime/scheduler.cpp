@@ -63,15 +63,11 @@ struct StackNotes {
   const void* bottom = nullptr;
   size_t size = 0;
   void* fake_stack = nullptr;
-  void* tsan = nullptr;
   unsigned valgrind = 0;
 };
 void before_switch([[maybe_unused]] StackNotes& from, [[maybe_unused]] const StackNotes& to) {
 #ifdef DRUMLIN_ASAN
   __sanitizer_start_switch_fiber(&from.fake_stack, to.bottom, to.size);
-#endif
-#ifdef DRUMLIN_TSAN
-  __tsan_switch_to_fiber(to.tsan, 0);
 #endif
 }
 void after_switch([[maybe_unused]] StackNotes& here, [[maybe_unused]] StackNotes* came_from) {
@@ -85,6 +81,35 @@ void after_switch([[maybe_unused]] StackNotes& here, [[maybe_unused]] StackNotes
   }
 #endif
 }
+
+// ThreadSanitizer's record of a fiber, with its own stack of calls. Both switches are made by one
+// function on the reactor's side: a function that began before a switch and returned after it would
+// be popped from the wrong stack, until that stack underflows.
+class RaceDetectorFiber {
+ public:
+#ifdef DRUMLIN_TSAN
+  RaceDetectorFiber() = default;
+  RaceDetectorFiber(const RaceDetectorFiber&) = delete;
+  RaceDetectorFiber& operator=(const RaceDetectorFiber&) = delete;
+  ~RaceDetectorFiber() {
+    __tsan_destroy_fiber(fiber_);
+  }
+
+  void run(const auto& enter) {
+    void* const caller = __tsan_get_current_fiber();
+    __tsan_switch_to_fiber(fiber_, 0);
+    enter();
+    __tsan_switch_to_fiber(caller, 0);
+  }
+
+ private:
+  void* const fiber_ = __tsan_create_fiber(0);
+#else
+  static void run(const auto& enter) {
+    enter();
+  }
+#endif
+};
 
 }  // namespace
 
@@ -105,15 +130,15 @@ class Fiber {
 #endif
     // A few no-ops outside valgrind, which otherwise takes a switch between neighbouring stacks for growth.
     notes_.valgrind = VALGRIND_STACK_REGISTER(notes_.bottom, stack.sp);
-#ifdef DRUMLIN_TSAN
-    notes_.tsan = __tsan_create_fiber(0);
-#endif
-    context_ = ctx::fiber(std::allocator_arg, ctx::preallocated(stack.sp, stack.size, stack),
-                          allocator, [this](ctx::fiber&& reactor) {
-                            reactor_ = std::move(reactor);
-                            loop();
-                            return std::move(reactor_);
-                          });
+    // The context's constructor enters the new stack once.
+    race_detector_.run([&] {
+      context_ = ctx::fiber(std::allocator_arg, ctx::preallocated(stack.sp, stack.size, stack),
+                            allocator, [this](ctx::fiber&& reactor) {
+                              reactor_ = std::move(reactor);
+                              loop();
+                              return std::move(reactor_);
+                            });
+    });
   }
 
   ~Fiber() {
@@ -121,9 +146,6 @@ class Fiber {
     exit_ = true;
     enter();  // loop() returns and the context's stack is freed
     VALGRIND_STACK_DEREGISTER(notes_.valgrind);
-#ifdef DRUMLIN_TSAN
-    __tsan_destroy_fiber(notes_.tsan);
-#endif
   }
 
   char* stack_bottom() const {
@@ -132,12 +154,9 @@ class Fiber {
 
   // On the reactor's stack: run until the fiber suspends, parks or exits.
   void enter() {
-#ifdef DRUMLIN_TSAN
-    reactor_notes_.tsan = __tsan_get_current_fiber();
-#endif
     swap_exception_state(exceptions_);
     before_switch(reactor_notes_, notes_);
-    context_ = std::move(context_).resume();
+    race_detector_.run([this] { context_ = std::move(context_).resume(); });
     after_switch(reactor_notes_, nullptr);
     swap_exception_state(exceptions_);
   }
@@ -171,9 +190,6 @@ class Fiber {
     // Null: this stack's fake frames die with it.
     __sanitizer_start_switch_fiber(nullptr, reactor_notes_.bottom, reactor_notes_.size);
 #endif
-#ifdef DRUMLIN_TSAN
-    __tsan_switch_to_fiber(reactor_notes_.tsan, 0);
-#endif
   }
 
   void run_body() {
@@ -194,6 +210,7 @@ class Fiber {
   ctx::fiber reactor_;
   StackNotes notes_;
   StackNotes reactor_notes_;
+  [[no_unique_address]] RaceDetectorFiber race_detector_;
   ExceptionState exceptions_;
   bool exit_ = false;
 };
