@@ -55,6 +55,7 @@ class ClusterTime {
   // These are as TimeBounds', which has seen each look(). `time`: of now().
   TimeRange range(const Clock& clock, WallTime time) const;
   WallTime without_last_step(const Clock& clock, WallTime time) const;
+  bool has_counted_its_stop() const { return bounds_.get().has_counted_its_stop(); }
   bool doubts_its_stop() const { return bounds_.get().doubts_its_stop(); }
   void confirm_stop(WallTime counted_elsewhere);
   void share_doubt(WallTime counted_elsewhere);

@@ -185,6 +185,21 @@ class Stops(WithClocks):
         self.assert_nothing_has_ended()
         self.done()
 
+    def test_a_node_without_a_record_does_not_take_the_stop_of_another_for_a_jump(self) -> None:
+        nodes = self.begin(5)
+        self.stop(*nodes)
+        pathlib.Path(nodes[1].data, "time").unlink()
+        for node in nodes:
+            node.shift(600)
+        # Without a majority node 1 cannot count its stop, and node 2 asks it every second.
+        for node in nodes[:2]:
+            node.start()
+        wait_until("node 2 records a time", pathlib.Path(nodes[1].data, "time").exists)
+        self.start_again(*nodes[2:])
+        self.await_healthy(nodes[1])
+        self.assertNotIn("the time has jumped", nodes[1].log_tail(1000))
+        self.done()
+
     def test_after_an_ordinary_stop_what_is_due_ends(self) -> None:
         (node,) = self.begin(1, {"timers.ordinary_stop_ms": str(3 * HOUR_S * 1000)})
         self.call(204, "PUT", "/v1/kv/values/hour-0?ttl=1h", b"x")

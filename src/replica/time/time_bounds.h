@@ -51,6 +51,8 @@ class TimeBounds {
   // `shown.latest`. Without a majority, the same holds for half of those that answer.
   void observe(Instant now, TimeRange shown, Witnesses witnesses);
 
+  // Until then the record lacks the time for which the node was stopped.
+  bool has_counted_its_stop() const { return !starting_; }
   // Whether the clocks of a majority say that the stop was longer than an ordinary one.
   bool doubts_its_stop() const;
   // Ends that doubt if other nodes, which have kept running, have counted up to the same time.

@@ -32,8 +32,9 @@ TimeRecorder::TimeRecorder(Services& services, ClusterTime& clocks)
       [this](const GetCountedTime&) -> Result<GetCountedTime::Answer> {
         const std::optional<TimeBounds::Record> record = clocks_.record();
         // A time from before a step cannot confirm the clocks, so it is safe to tell.
-        const bool is_new = services_.runtime.clock().now() < answers_from_;
-        if (!record || (is_new && !clocks_.report().step))
+        const bool is_unsure =
+            services_.runtime.clock().now() < answers_from_ || !clocks_.has_counted_its_stop();
+        if (!record || (is_unsure && !clocks_.report().step))
           return Status(Code::kUnavailable, "this node has not counted the time for long enough");
         return GetCountedTime::Answer{record->counted};
       });

@@ -12,8 +12,8 @@
 
 namespace drumlin::replica {
 
-// kUnavailable: the node has had no record, has simply believed the clocks a short time ago, and
-// has seen no step since.
+// kUnavailable: the node sees no step, but cannot confirm the clocks either. It has not counted its
+// stop yet, or has had no record and has simply believed the clocks a short time ago.
 struct GetCountedTime {
   static constexpr rpc::Kind kKind{.number = 100,
                                    .lane = rpc::Lane::kBulk,
