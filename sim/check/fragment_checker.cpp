@@ -178,7 +178,8 @@ void FragmentChecker::check_new_bodies(GroupId group) {
       // The rows of a node that is down cannot be searched.
       const bool may_have = read_intact(cluster_.machine(node), id, content) ||
                             cluster_.may_have_lost(node, id.path()) || !cluster_.running(node) ||
-                            !cluster_.takes_part(node) || has_rows_of(cluster_, node, id);
+                            !cluster_.takes_part(node) || has_rows_of(cluster_, node, id) ||
+                            given_up_.contains({node, id});
       holders += may_have ? 1 : 0;
     }
     const raft::Membership members = cluster_.raft().members(group);
@@ -313,7 +314,10 @@ void FragmentChecker::before(uint32_t node, const SimDisk& disk, const IoCall& c
   for (const StoredFile& file : body_files_on(disk)) {
     if (file.partial || !(whole_drive || file.path == call.path)) continue;
     // The oracle judges a drive when the operator takes it away.
-    if (on_removal_ && whole_drive) return;
+    if (on_removal_ && whole_drive) {
+      given_up_.emplace(node, file.id);
+      continue;
+    }
     if (on_removal_) on_removal_(node, disk, file.id);
     // A forced removal also gives up the files that have come since the command.
     if (whole_drive && cluster_.may_have_lost(node, std::string(drives::kLabelFile)))

@@ -64,6 +64,9 @@ class FragmentChecker {
   std::set<std::pair<GroupId, LogIndex>> switches_;  // whose first replica is being checked
   const bool judges_new_bodies_;
   std::set<std::pair<GroupId, uint64_t>> committed_bodies_;
+  // By node, the complete files on drives that it has removed. Like the death of a drive, a forced
+  // removal can fall between a node's receipt for a body and the body's commit.
+  std::set<std::pair<uint32_t, drives::FileId>> given_up_;
   std::set<uint32_t> removed_;
   std::map<GroupId, raft::Nodes> members_;
   std::set<std::pair<GroupId, NodeId>> former_members_;

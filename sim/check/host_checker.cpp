@@ -1,9 +1,11 @@
 #include "sim/check/host_checker.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -65,7 +67,10 @@ void HostChecker::watch() {
   world_.at(world_.now() + kHostsPoll, [this] { watch(); });
   const placement::Registry& registry = cluster_.registry();
   if (registry.shards.empty()) return;
-  if (!has_seen_all_hosts_) factor_before_hosts_ = std::max(factor_before_hosts_, registry.factor);
+  if (!has_seen_all_hosts_) {
+    factor_before_hosts_ = std::max(factor_before_hosts_, registry.factor);
+    schemes_before_hosts_.insert(registry.coding.scheme.name());
+  }
   has_seen_all_hosts_ = has_seen_all_hosts_ || has_all_hosts(registry);
   // Founders name their hosts one by one, and until then a replica may move to a shared one.
   knows_hosts_ =
@@ -122,11 +127,21 @@ std::string HostChecker::crowded_slots(uint32_t shard) const {
   const auto bodies = ShardBodies::of(cluster_, shard);
   if (!bodies) return {};
   for (const shard::StripeSet& set : bodies->stripes.sets) {
+    // No placement helps a scheme that was accepted while each founder could still pass for a host
+    // of its own. Health names it (`host_shared`).
+    const size_t hosts = by_host(cluster_.registry().active()).size();
+    if (hosts * set.scheme.parity < set.slots.size() &&
+        schemes_before_hosts_.contains(set.scheme.name())) {
+      continue;
+    }
     std::map<uint32_t, size_t> slots;
     for (const shard::Slot& slot : set.slots) {
       const uint32_t host = host_of(slot.holder.node);
-      if (++slots[host] > set.scheme.parity && set.scheme.data > 1)
-        return fmt::format("host {} has too many slots of shard {}", host, shard);
+      if (++slots[host] <= set.scheme.parity || set.scheme.data == 1) continue;
+      const auto holder_of = [](const shard::Slot& each) { return each.holder.node; };
+      return fmt::format("host {} has too many slots of shard {}: those of {} are on nodes {}",
+                         host, shard, set.scheme.name(),
+                         fmt::join(std::views::transform(set.slots, holder_of), ", "));
     }
   }
   return {};
