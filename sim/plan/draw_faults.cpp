@@ -43,8 +43,6 @@ void insert(Plan& plan, const Fault& fault) {
 
 namespace {
 
-constexpr int64_t kSmallPacketBytes = 1400;
-
 struct Family {
   std::string_view name;
   FaultKind kind;

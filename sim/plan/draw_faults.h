@@ -11,6 +11,9 @@
 
 namespace drumlin::sim {
 
+// What passes a link with a wrong MTU.
+inline constexpr int64_t kSmallPacketBytes = 1400;
+
 // The founders of each shard.
 placement::ShardTable table_of(const Plan& plan);
 // How many of the voters are in a set of nodes, as bits.

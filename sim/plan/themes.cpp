@@ -111,6 +111,27 @@ class ThemeFaults {
     }
   }
 
+  // Other faults end within seconds, so they hide what a node does, or fails to do, after that.
+  void lasting_fault() {
+    const uint32_t at = between(1000, 3000);
+    const uint32_t lasts = plan_.duration_ms - std::min(plan_.duration_ms, at + 4000);
+    if (plan_.nodes >= 3 && rng_.chance(1, 2)) {
+      std::erase_if(plan_.faults, [](const Fault& fault) {
+        return fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kOneWay ||
+               fault.kind == FaultKind::kHeal;
+      });
+      add(at, FaultKind::kPartition, 1U << (node() - 1), kSmallPacketBytes);
+      add(at + lasts, FaultKind::kHeal);
+      return;
+    }
+    std::erase_if(plan_.faults, [](const Fault& fault) { return fault.kind == FaultKind::kClock; });
+    const int64_t offset = int64_t{between(2, 8)} * (rng_.chance(1, 3) ? 60'000 : -60'000);
+    for (uint32_t n = 1; n <= plan_.nodes; ++n) {
+      add(at, FaultKind::kClock, n, offset);
+      add(at + lasts, FaultKind::kClock, n);
+    }
+  }
+
  private:
   uint32_t between(uint32_t low, uint32_t high) {
     return static_cast<uint32_t>(rng_.between(low, high));
@@ -138,8 +159,8 @@ Theme draw_theme(Rng rng, const Scenario& scenario) {
   constexpr std::array kThemes = {Theme::kSnapshots, Theme::kSnapshots, Theme::kRecovery,
                                   Theme::kRecovery,  Theme::kOldDisk,   Theme::kSpace,
                                   Theme::kClocks,    Theme::kBuckets,   Theme::kTransactions};
-  if (!wants(scenario, "theme") || scenario.fault_every_ms == 0 || rng.chance(1, 2))
-    return Theme::kNone;
+  if (!wants(scenario, "theme") || scenario.fault_every_ms == 0) return Theme::kNone;
+  if (rng.chance(1, 2)) return rng.chance(1, 4) ? Theme::kLasting : Theme::kNone;
   const Theme theme = rng.pick(kThemes);
   const bool needs_three = theme == Theme::kSnapshots || theme == Theme::kOldDisk;
   return needs_three && scenario.nodes_max < 3 ? Theme::kRecovery : theme;
@@ -189,6 +210,10 @@ Scenario with_theme(Theme theme, Scenario scenario) {
       shards(2, 6);
       prefer(&Scenario::buggify, 75);
       break;
+    case Theme::kLasting:
+      prefer(&Scenario::duration_ms, 34'000);
+      prefer(&Scenario::fault_every_ms, 10'000);
+      break;
     case Theme::kClocks:
     case Theme::kNone:
       break;
@@ -203,6 +228,7 @@ void draw_theme_faults(Rng rng, Theme theme, Plan& plan) {
   if (theme == Theme::kOldDisk) faults.old_disk();
   if (theme == Theme::kSpace) faults.little_space();
   if (theme == Theme::kClocks) faults.wrong_clocks();
+  if (theme == Theme::kLasting) faults.lasting_fault();
 }
 
 }  // namespace drumlin::sim

@@ -19,6 +19,7 @@ enum class Theme : uint8_t {
   kOldDisk,       // a node that returns on an old copy of its disk, while nodes restart
   kSpace,         // a small reserve, and a disk that stays nearly full
   kClocks,        // clocks that are wrong together, or cut off from the others
+  kLasting,       // few faults, of which one outlasts the timeouts of the product
   kBuckets,       // deletions and listings of buckets, with most rare branches
   kTransactions,  // many transactions on few shards, with most rare branches
 };
