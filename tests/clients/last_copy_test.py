@@ -135,6 +135,26 @@ class OneCopy(WithDrives):
         self.done()
 
 
+class UnnoticedDamage(WithDrives):
+    def test_an_adopted_copy_repairs_replicas_that_are_all_damaged(self) -> None:
+        first = self.start_nodes(4, 1)
+        elsewhere = {str(shard["shard"]) for shard in view(first)["shards"] if first.id not in shard["voters"]}
+        former = pathlib.Path(tempfile.mkdtemp(dir=self.world.directory))
+        for path in body_files(*(node.drives[0] for node in self.nodes)):
+            if path.parent.name in elsewhere:
+                content = path.read_bytes()
+                (former / "large" / path.parent.name).mkdir(parents=True, exist_ok=True)
+                (former / "large" / path.parent.name / path.name).write_bytes(content)
+                with path.open("r+b") as file:
+                    file.write(bytes([content[0] ^ 1]))
+        self.assertNotEqual(body_files(str(former)), [])
+
+        admin(first, "drive", "add", "--adopt", former)
+        wait_until("the adopted copies are deleted", lambda: not body_files(str(former)))
+        self.read_all()
+        self.done()
+
+
 class Coded(WithDrives):
     """Three nodes with 4+2. Node 3 is down, and node 2 has lost a drive: three of six fragments are at hand."""
 

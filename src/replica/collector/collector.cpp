@@ -95,7 +95,8 @@ void Collector::drives_changed() {
   }
 }
 
-void Collector::replica_dropped(uint32_t shard) {
+void Collector::replica_dropped(uint32_t shard, Strays::Origin origin) {
+  strays_.set_origin(shard, origin);
   work_[shard].copies_in_doubt = ++doubts_;
   work_[shard].copies_due = {};
 }
@@ -144,7 +145,7 @@ void Collector::close_idle_files() {
       work_[id.shard].files.try_emplace(id, Doubt{.number = ++doubts_, .partial = true});
       work_[id.shard].due = {};
     } else if (groups_.at(GroupId(id.shard))->life().vacant()) {
-      replica_dropped(id.shard);
+      replica_dropped(id.shard, strays_.origin(id.shard));
     } else {
       upkeep_.remove_if_gone(id.shard, id.body);
     }

@@ -51,7 +51,7 @@ class Collector {
   // At the start, and whenever files may have appeared.
   void drives_changed();
   // This node has no replica of the shard any more.
-  void replica_dropped(uint32_t shard);
+  void replica_dropped(uint32_t shard, Strays::Origin origin = Strays::Origin::kUnknown);
   // The shards without a replica here that have whole copies, or were not looked at yet.
   size_t shards_with_stray_copies() const;
   // The number of slots of which this node may have the only fragment of a body, as a stray.

@@ -4,21 +4,28 @@
 #include <utility>
 
 #include "replica/coding/coded_reader.h"
+#include "replica/transport/wire.h"
 
 namespace drumlin::replica {
 namespace {
 
 constexpr Duration kReadBackTimeout = 10s;
-// A fragment can have thousands of cells, so one busy moment must not end the reading.
-constexpr int kAttemptsPerCell = 3;
+// A file can have thousands of chunks or cells, so one busy moment must not end the reading.
+constexpr int kAttemptsPerRead = 3;
 constexpr Duration kPauseBetweenAttempts = 200ms;
 
-Result<Blob> read_whole_cell(Services& services, NodeId node, const ReadCell& request,
-                             Cancellation& stop) {
+// kCorrupt: the node does not have the bytes with this checksum.
+Status expect_bytes(Services& services, NodeId node, const auto& request, uint32_t crc,
+                    Cancellation& stop) {
   for (int attempt = 1;; ++attempt) {
-    Result<Blob> cell =
+    if (stop.cancelled()) return {Code::kCancelled, "the node stops"};
+    const Result<Blob> bytes =
         services.nodes.call(node, request, after(services.runtime.clock(), kReadBackTimeout));
-    if (!cell.is(Code::kUnavailable) || attempt == kAttemptsPerCell) return cell;
+    if (bytes.ok())
+      return bytes->crc32c() == crc ? Status() : Status(Code::kCorrupt, "it has other bytes");
+    if (bytes.is(Code::kFailedPrecondition)) return {Code::kCorrupt, bytes.status().message()};
+    const bool may_pass = bytes.is(Code::kUnavailable) || bytes.is(Code::kTimeout);
+    if (!may_pass || attempt == kAttemptsPerRead) return bytes.status();
     DRUMLIN_TRY(services.runtime.sleep_for(kPauseBetweenAttempts, &stop));
   }
 }
@@ -30,19 +37,28 @@ Status read_all_cells(Services& services, const CodedBody& body, uint32_t slot,
   const uint32_t column = body.layout.set.column_of(body.layout.body.number, slot);
   for (uint32_t stripe = 0; stripe < geometry.stripes(); ++stripe) {
     const uint32_t size = geometry.cell_bytes(stripe);
-    if (stop.cancelled()) return {Code::kCancelled, "the node stops"};
     DRUMLIN_TRY(services.coding_rate.pass(services.runtime, size,
                                           services.options.coding_bytes_per_s, &stop));
-    DRUMLIN_ASSIGN(const Blob cell,
-                   read_whole_cell(services, NodeId(holder.node),
-                                   {body.fragment(slot, holder), stripe, 0, size}, stop));
-    if (cell.size() != size || cell.crc32c() != body.crc_of(stripe, column))
-      return {Code::kCorrupt, "a cell has other bytes"};
+    DRUMLIN_TRY(expect_bytes(services, NodeId(holder.node),
+                             ReadCell{body.fragment(slot, holder), stripe, 0, size},
+                             body.crc_of(stripe, column), stop));
   }
   return {};
 }
 
 }  // namespace
+
+Status read_back_copy(Services& services, NodeId voter, uint32_t shard,
+                      const shard::LargeBody& body, Cancellation& stop) {
+  for (uint32_t number = 0; number < body.crcs.size(); ++number) {
+    DRUMLIN_TRY(services.snapshots.pass(services.runtime, body.size_of_chunk(number),
+                                        services.options.snapshot_bytes_per_s, &stop));
+    DRUMLIN_TRY(expect_bytes(services, voter,
+                             ReadChunk{{shard, body.number, number}, 0, body.chunk_bytes},
+                             body.crcs[number], stop));
+  }
+  return {};
+}
 
 // A replica that is behind may name a former holder, so each is asked until one names a good one.
 drives::Testimony read_back_fragment(Services& services, const std::vector<NodeId>& replicas,

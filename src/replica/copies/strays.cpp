@@ -1,8 +1,10 @@
 #include "replica/copies/strays.h"
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
+#include "replica/collector/read_back.h"
 #include "runtime/fan_out.h"
 
 namespace drumlin::replica {
@@ -10,31 +12,7 @@ namespace {
 
 using drives::Testimony;
 
-constexpr Duration kReadBackPause = 200ms;
 constexpr Duration kHandOverTimeout = 10s;  // per request
-constexpr int kReadBackAttempts = 3;
-
-// Reads the voter's whole copy. kCorrupt: it is damaged or missing.
-Status read_back(Services& services, NodeId voter, uint32_t shard, const shard::LargeBody& body,
-                 Cancellation& stop) {
-  Runtime& runtime = services.runtime;
-  for (uint32_t number = 0; number < body.crcs.size(); ++number) {
-    const ReadChunk request{{shard, body.number, number}, 0, body.chunk_bytes};
-    Result<Blob> bytes = Status(Code::kUnavailable);
-    // A body can have thousands of chunks, so one busy moment must not end the reading.
-    for (int attempt = 0; attempt < kReadBackAttempts && !bytes.ok(); ++attempt) {
-      if (attempt > 0) DRUMLIN_TRY(runtime.sleep_for(kReadBackPause, &stop));
-      bytes = services.nodes.call(voter, request, after(runtime.clock(), kHandOverTimeout));
-      if (bytes.is(Code::kCorrupt) || bytes.is(Code::kFailedPrecondition))
-        return {Code::kCorrupt, bytes.status().message()};
-    }
-    DRUMLIN_TRY(bytes.status());
-    if (bytes->crc32c() != body.crcs[number]) return {Code::kCorrupt, "a chunk has other bytes"};
-    DRUMLIN_TRY(services.snapshots.pass(runtime, bytes->size(),
-                                        services.options.snapshot_bytes_per_s, &stop));
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -75,19 +53,6 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
   };
   if (!fragments_suffice && std::ranges::any_of(answers, names_coded))
     fragments_suffice = proof_.fragments_suffice(shard);
-  // No other copy could repair damage that the only voter has not noticed yet.
-  const auto is_intact_at = [&](NodeId voter, uint64_t body) {
-    const auto answer = proof_.ask(voter, {shard, 0, {body}, /*only_rows=*/true});
-    if (answer.is(Code::kUnsupported)) return true;  // an earlier release, which has read one byte
-    if (!answer.ok() || answer->rows.empty()) return false;
-    const Status read = read_back(services_, voter, shard, answer->rows.front(), stop);
-    if (read.is(Code::kCorrupt)) hand_over(shard, voter, answer->rows.front(), stop).ignore();
-    if (!read.ok()) return false;
-    // The bytes may have come from a drive that has failed since the first answer.
-    const auto again = proof_.ask(voter, {shard, request.index, {body}});
-    return again.ok() && testimony_of(static_cast<CopyState>(again->states.at(0)),
-                                      /*fragments_suffice=*/false) == Testimony::kStored;
-  };
   size_t removed = 0;
   for (size_t i = 0; i < bodies.size() && !stop.cancelled(); ++i) {
     std::vector<Testimony> said;
@@ -96,10 +61,20 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
           answer.ok() ? static_cast<CopyState>(answer->states[i]) : CopyState::kUnknown;
       said.push_back(testimony_of(state, fragments_suffice.value_or(false)));
     }
-    if (said == std::vector{Testimony::kStored} && !is_intact_at(voters[0], bodies[i])) continue;
     const drives::Decision decision =
         decide(file_of_copy(shard, bodies[i]), said, drives::Quorum::kMajority);
+    const auto gives_all_bytes = [&](size_t voter) {
+      return said[voter] == Testimony::kStored &&
+             is_intact_at(voters[voter], request, bodies[i], stop);
+    };
+    // No other copy could repair damage that the only voter has not noticed yet.
+    const bool needs_reading = (origin(shard) != Origin::kMove || voters.size() == 1) &&
+                               std::ranges::contains(said, Testimony::kStored);
     if (decision.proof) {
+      if (needs_reading &&
+          std::ranges::none_of(std::views::iota(size_t{0}, voters.size()), gives_all_bytes)) {
+        continue;
+      }
       DRUMLIN_TRY(chunks_.remove_stray(*decision.proof));
       services_.runtime.probe("drives.strays_removed");
       ++removed;
@@ -113,6 +88,22 @@ Result<size_t> Strays::clear_some(uint32_t shard, std::span<const uint64_t> bodi
     }
   }
   return removed;
+}
+
+// A voter whose copy turns out to be damaged is sent the stray.
+bool Strays::is_intact_at(NodeId voter, const AskCopies& request, uint64_t body,
+                          Cancellation& stop) {
+  const uint32_t shard = request.shard;
+  const auto answer = proof_.ask(voter, {shard, 0, {body}, /*only_rows=*/true});
+  if (answer.is(Code::kUnsupported)) return true;  // an earlier release, which has read one byte
+  if (!answer.ok() || answer->rows.empty()) return false;
+  const Status read = read_back_copy(services_, voter, shard, answer->rows.front(), stop);
+  if (read.is(Code::kCorrupt)) hand_over(shard, voter, answer->rows.front(), stop).ignore();
+  if (!read.ok()) return false;
+  // The bytes may have come from a drive that has failed since the first answer.
+  const auto again = proof_.ask(voter, {shard, request.index, {body}});
+  return again.ok() && testimony_of(static_cast<CopyState>(again->states.at(0)),
+                                    /*fragments_suffice=*/false) == Testimony::kStored;
 }
 
 // Sends the intact chunks even if others are damaged: the voter may find those elsewhere.

@@ -40,7 +40,8 @@ void Eviction::evict(Group& group) {
   const Result<CopyProof::Members> members = proof_.members_of(shard);
   if (!members.ok() || !group.life().drop(members->leader, members->committed)) return;
   repair_.retry_given_up(shard);  // which finds that they are not needed here
-  collector_.replica_dropped(shard);
+  collector_.replica_dropped(
+      shard, group.life().has_had_a_leader() ? Strays::Origin::kMove : Strays::Origin::kUnknown);
   dropped_.Increment();
   services_.runtime.probe("replica.dropped");
   services_.observer.log.debug("raft", "deleted a removed replica", {{"shard", group.id()}});

@@ -60,6 +60,8 @@ class LifeCycle {
   bool occupy();
   // Whether the placement does not name this node, and no leader sends anything.
   bool seems_removed() const;
+  // Since the start of this node.
+  bool has_had_a_leader() const { return has_had_a_leader_; }
   // Deletes the replica's log and state, but not its chunks. Yields. False: `proof` does not prove
   // the removal, or the replica is still in use. `leader` has given the proof.
   bool drop(NodeId leader, const raft::CommittedMembers& proof);
@@ -92,7 +94,10 @@ class LifeCycle {
 
   // Whether the core may get this tick.
   bool tick();
-  void heard_leader() { silent_ticks_ = 0; }
+  void heard_leader() {
+    silent_ticks_ = 0;
+    has_had_a_leader_ = true;
+  }
   // The leader has restored the lost entries.
   void heal(uint64_t mark);
   // As raft::Output::passed_over.
@@ -119,6 +124,7 @@ class LifeCycle {
   bool restarting_ = false;
   bool erasing_ = false;  // stays set if the node stops meanwhile
   bool healing_ = false;
+  bool has_had_a_leader_ = false;
   uint32_t silent_ticks_ = 0;  // since the last message of a leader, up to an election's timeout
   uint64_t drops_ = 0;
   LogIndex known_commit_;

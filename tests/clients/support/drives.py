@@ -28,8 +28,8 @@ class WithDrives(WithFiles):
         world.nodes[:] = self.nodes
         self.start(world)
         self.put(*SIZES)
-        for node in self.nodes:
-            self.await_files(node, len(SIZES))
+        wait_until("each body has all its copies", lambda: min(nodes, 3) * len(SIZES) == sum(
+            len(body_files(*node.drives or [node.data])) for node in self.nodes))
         return self.nodes[0]
 
     def await_files(self, node: NodeWithDrives, count: int) -> None:
