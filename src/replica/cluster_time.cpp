@@ -108,6 +108,13 @@ WallTime ClusterTime::without_last_step(const Clock& clock, WallTime time) const
   return bounds_.get().without_last_step(clock.now(), time);
 }
 
+bool ClusterTime::is_about_to_count_its_stop() const {
+  const TimeBounds bounds = bounds_.get();
+  if (!bounds.awaits_witnesses()) return false;
+  const WallTime time = now().time;
+  return bounds.range(runtime_.clock().now(), time).earliest < time;
+}
+
 void ClusterTime::confirm_stop(WallTime counted_elsewhere) {
   TimeBounds bounds = bounds_.get();
   bounds.confirm_stop(runtime_.clock().now(), counted_elsewhere);

@@ -56,6 +56,9 @@ class ClusterTime {
   TimeRange range(const Clock& clock, WallTime time) const;
   WallTime without_last_step(const Clock& clock, WallTime time) const;
   bool has_counted_its_stop() const { return bounds_.get().has_counted_its_stop(); }
+  // Whether the earliest time lacks the last stop only until the other clocks have answered, which
+  // takes at most PeerClock::kSilence.
+  bool is_about_to_count_its_stop() const;
   bool doubts_its_stop() const { return bounds_.get().doubts_its_stop(); }
   void confirm_stop(WallTime counted_elsewhere);
   void share_doubt(WallTime counted_elsewhere);

@@ -76,7 +76,20 @@ LedShard Group::led_shard() {
       services_, loop_, id_, *core_, *applier_, pause_, std::bind_front(&Group::propose_own, this)};
 }
 
+// A lease begins at the earliest time, so it would end as soon as the stop is counted.
+Status Group::await_counted_stop(Instant deadline) {
+  constexpr Duration kClocksPoll = 10ms;
+  while (!stopped_ && core_->role() == raft::Role::kLeader && loop_.clocks() != nullptr &&
+         loop_.clocks()->is_about_to_count_its_stop()) {
+    if (services_.runtime.clock().now() >= deadline)
+      return {Code::kUnavailable, "the node has just started, and asks the other clocks"};
+    DRUMLIN_TRY(services_.runtime.sleep_for(kClocksPoll));
+  }
+  return {};
+}
+
 Result<std::string> Group::propose(Buffer command, Instant deadline) {
+  DRUMLIN_TRY(await_counted_stop(deadline));
   std::optional<LockWaitQueue::Ticket> ticket;
   bool after_expiry = false;
   if (!lock_waits_.free() || pause_.draining()) {

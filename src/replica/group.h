@@ -118,6 +118,7 @@ class Group {
  private:
   friend class LifeCycle;  // it discards and replaces the parts
 
+  Status await_counted_stop(Instant deadline);
   Result<std::string> propose_once(Buffer command, Instant deadline, Blob& sent);
   Result<raft::Proposed> propose_own(shard::Payload command);
   LedShard led_shard();

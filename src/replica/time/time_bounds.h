@@ -53,6 +53,8 @@ class TimeBounds {
 
   // Until then the record lacks the time for which the node was stopped.
   bool has_counted_its_stop() const { return !starting_; }
+  // Whether the node has just started, and other clocks may answer soon.
+  bool awaits_witnesses() const { return starting_ && !has_witnesses_; }
   // Whether the clocks of a majority say that the stop was longer than an ordinary one.
   bool doubts_its_stop() const;
   // Ends that doubt if other nodes, which have kept running, have counted up to the same time.
