@@ -155,6 +155,19 @@ class UnnoticedDamage(WithDrives):
         self.done()
 
 
+class DeletedFromOutside(WithDrives):
+    def test_the_cost_of_a_drive_counts_fragments_that_have_just_gone_elsewhere(self) -> None:
+        first = self.start_nodes(3, 1)
+        admin(first, "coding", "4+2", "--now")
+        await_coding(self.world, coded_bodies=len(SIZES), degraded_bodies=0)
+        for node in self.nodes:
+            self.await_files(node, 2 * len(SIZES))
+        for path in body_files(*self.nodes[1].drives, *self.nodes[2].drives):
+            path.unlink()
+        cost = admin(first, "drive", "remove", first.drives[0], "--force", "--dry-run").stdout
+        self.assertIn(f"{len(SIZES)} coded bodies lack fragments already", cost)
+
+
 class Coded(WithDrives):
     """Three nodes with 4+2. Node 3 is down, and node 2 has lost a drive: three of six fragments are at hand."""
 

@@ -8,7 +8,10 @@
 
 #include "base/text/text.h"
 #include "placement/survival.h"
+#include "replica/coding/messages.h"
+#include "replica/collector/collector.h"
 #include "replica/copies/sole_copies.h"
+#include "runtime/fan_out.h"
 #include "store/usage.h"
 
 namespace drumlin::node {
@@ -19,6 +22,7 @@ constexpr size_t kNamedInCosts = 5;
 constexpr Duration kCostUsageTimeout = 2s;
 constexpr Duration kCostCountTimeout = 3s;
 constexpr Duration kCostCountPause = 200ms;
+constexpr size_t kInspectedAtOnce = 8;
 
 std::string failures_of(size_t number, std::string_view noun) {
   return number == 0 ? fmt::format("no {}", noun) : with_noun(number, noun);
@@ -48,13 +52,39 @@ std::string stored_objects(const Costs& parts) {
   return fmt::format("{} in {}", with_noun(objects, "object"), with_noun(buckets, "bucket"));
 }
 
-bool has_fragments(const Costs& parts, const drives::DrivePtr& drive) {
+// Also those whose files cannot be listed.
+std::vector<uint32_t> shards_with_fragments(const Costs& parts, const drives::DrivePtr& drive) {
+  std::vector<uint32_t> out;
   for (uint32_t shard = 0; shard < parts.registry.table().shards(); ++shard) {
     const auto files = parts.services.files->list(shard, drive);
     const auto is_copy = [](const drives::BodyFiles::Listed& file) { return file.id.is_copy(); };
-    if (!files.ok() || !std::ranges::all_of(*files, is_copy)) return true;
+    if (!files.ok() || !std::ranges::all_of(*files, is_copy)) out.push_back(shard);
   }
-  return false;
+  return out;
+}
+
+struct CodedRisk {
+  uint64_t bodies = 0;
+  size_t uncounted_shards = 0;
+};
+
+// Has the holders list their files now. A leader of an earlier release has only its last count.
+CodedRisk inspect_shards(const Costs& parts, const std::vector<uint32_t>& shards, bool is_usable) {
+  const auto inspect = [&services = parts.services, shards](size_t i) {
+    return replica::ask_leader(
+        services.runtime, services.nodes, replica::possible_leaders(services, shards[i]),
+        replica::InspectShard{shards[i], services.options.self.value(), /*has_replica=*/true});
+  };
+  CodedRisk out;
+  for (const auto& found :
+       results_of(parts.runtime, "inspect shard", shards.size(), kInspectedAtOnce, inspect)) {
+    if (found.ok()) {
+      out.bodies += found->unreadable + (is_usable ? found->incomplete + found->degraded : 0);
+    } else if (!found.is(Code::kUnsupported)) {
+      ++out.uncounted_shards;
+    }
+  }
+  return out;
 }
 
 // The leaders count the fragments of usable drives only. So the bodies that depend on a drive that
@@ -70,12 +100,19 @@ std::string coded_bodies_at_risk(const Costs& parts, const drives::DrivePtr& dri
     parts.runtime.sleep_for(kCostCountPause).ignore();
     report = parts.reports.survey().coding();
   }
-  const uint64_t bodies = drive->usable() ? report.degraded_bodies : report.unreadable_bodies;
-  if ((bodies == 0 && report.shards >= shards) || !has_fragments(parts, drive)) return {};
+  const std::vector<uint32_t> concerned = shards_with_fragments(parts, drive);
+  if (concerned.empty()) return {};
+  CodedRisk risk{drive->usable() ? report.degraded_bodies : report.unreadable_bodies,
+                 shards - std::min<size_t>(shards, report.shards)};
+  // The last count misses fragments that were deleted from outside since then.
+  if (risk.bodies == 0 && risk.uncounted_shards == 0)
+    risk = inspect_shards(parts, concerned, drive->usable());
+  const auto [bodies, uncounted_shards] = risk;
+  if (bodies == 0 && uncounted_shards == 0) return {};
   if (bodies == 0) {
     return fmt::format(
         "The fragments of {} are not counted yet, and those on this drive may be needed.",
-        with_noun(shards - report.shards, "shard"));
+        with_noun(uncounted_shards, "shard"));
   }
   return fmt::format("{} coded bodies {}, and may be lost without this drive{}.", bodies,
                      drive->usable() ? "lack fragments already" : "have too few fragments",
