@@ -25,6 +25,11 @@ std::vector<NodeId> nodes_of(const shard::StripeSet& set) {
   return out;
 }
 
+size_t planned_replicas(const CodingContext& context) {
+  const auto& target = context.parts.services.cluster.placement_of(context.group.id()).target;
+  return target ? target->all().size() : context.group.core().members().all().size();
+}
+
 }  // namespace
 
 // The former leader may not have reached a node with its hints, and that node may hold no slot now.
@@ -187,10 +192,7 @@ Converter::Goal ShardCoder::goal() const {
   const Services& services = context_.parts.services;
   if (services.cluster.coding().scheme.data != 0)
     return {services.cluster.coding().scheme, true, services.options.uncoded_bytes};
-  const auto& target = services.cluster.placement_of(context_.group.id()).target;
-  const size_t copies =
-      target ? target->all().size() : context_.group.core().members().all().size();
-  return {{1, static_cast<uint8_t>(copies - 1)}, false};
+  return {{1, static_cast<uint8_t>(planned_replicas(context_) - 1)}, false};
 }
 
 // A set with the id 0 is still to be created. Errors say why none can take new bodies now.
@@ -280,7 +282,7 @@ CodingReport ShardCoder::report(const Rebuilder::Epochs& epochs) const {
   // have too few until they are converted.
   uint64_t with_too_few = 0;
   for (const shard::StripeSet& set : context_.stripes.sets) {
-    if (set.scheme.data == 1 && set.bodies > 0 && set.scheme.parity < goal().scheme.parity)
+    if (set.scheme.data == 1 && set.slots.size() < planned_replicas(context_))
       with_too_few += set.bodies;
   }
   out.degraded_bodies = std::max(out.degraded_bodies, with_too_few);
