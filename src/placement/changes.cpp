@@ -125,11 +125,13 @@ Status drain(Registry& registry, NodeId node) {
   const size_t left = host_stays ? registry.active().size() : registry.active_hosts();
   const char* const unit = host_stays ? "nodes" : registry.hosts_word();
   if (left == 0) return refusal("no other node could take the data: join one first");
-  if (left < registry.copies()) {
+  // Just after the copies were raised, only shard 0 may have that many. The planner keeps them.
+  const size_t copies = std::min<size_t>(registry.copies_of(0), registry.factor);
+  if (left < copies) {
     return refusal(
         fmt::format("{} copies need {} {}, and {} would be left: join a node first, "
                     "or keep fewer copies with `drumlin admin replicas {}`",
-                    registry.copies(), registry.copies(), unit, left, left < 3 ? 1 : 3));
+                    copies, copies, unit, left, left < 3 ? 1 : 3));
   }
   if (const coding::Scheme scheme = registry.coding.scheme;
       scheme.data != 0 && left < nodes_needed(scheme)) {

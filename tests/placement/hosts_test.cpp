@@ -49,6 +49,12 @@ TEST(Hosts, TheFiveVotersOfShardZeroAreNoCopiesOfOtherShards) {
   EXPECT_EQ(cluster.registry.copies(), 4U);
 }
 
+TEST(Hosts, ADrainIsRefusedJustAfterTheCopiesWereRaised) {
+  MovingCluster cluster = on_hosts(5, "abcde");
+  ASSERT_TRUE(set_factor(cluster.registry, 5).ok());
+  EXPECT_TRUE(drain(cluster.registry, NodeId(5)).is(Code::kFailedPrecondition));
+}
+
 TEST(Hosts, FoundersAreSeparatedWithoutBalancing) {
   expect_hosts(on_hosts(6, "aabbcc"), "abc");
 }

@@ -42,8 +42,8 @@ bool can_be_drained(const Facts& facts, NodeId node) {
         return 2 * static_cast<size_t>(absent) < shard.voters.size();
       });
   const coding::Scheme scheme = registry.coding.scheme;
-  const size_t needed =
-      std::max(registry.copies(), scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
+  const size_t copies = std::min<size_t>(registry.copies_of(0), registry.factor);
+  const size_t needed = std::max(copies, scheme.data == 0 ? 0 : placement::nodes_needed(scheme));
   const bool drain_waits =
       registry.nodes.at(node).state == NodeState::kDraining && facts.bodies_overdue > 0;
   return has_majorities && !drain_waits && registry.one_per_host(others).size() >= needed &&
