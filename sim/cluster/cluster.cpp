@@ -189,6 +189,13 @@ std::optional<WallTime> Cluster::goes_by(uint32_t node) {
   clocks_.knows_members(NodeId(node), members);
   clocks_.goes_by(NodeId(node), now.time, now.clocks);
   if (now.sure && 2 * now.clocks > members) clocks_.confirmed(NodeId(node));
+  // Until then no stop can have been longer than an ordinary one.
+  const bool has_no_cause =
+      world_.now().time_since_epoch() <= kClockSteps.ordinary_stop && clock_changes() == 0;
+  if (has_no_cause && world_.chaos().probes().contains("clock.jumped") &&
+      replicas->clocks()->report().step) {
+    verdict().safety("clock", fmt::format("node {} sees a jump, but no clock was set", node));
+  }
   return now.time;
 }
 
