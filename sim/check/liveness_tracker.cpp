@@ -1,5 +1,7 @@
 #include "sim/check/liveness_tracker.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -61,8 +63,42 @@ void LivenessTracker::watch() {
   look_for_refused_snapshots();
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
     (void)cluster_.goes_by(node);  // checks the time
-  if (cluster_.is_observed()) checker_.look();
+  if (cluster_.is_observed()) {
+    checker_.look();
+    for (uint32_t node = 1; node <= cluster_.nodes(); ++node)
+      check_cut_off(node);
+  }
   world_.at(world_.now() + kLookEvery, [this] { watch(); });
+}
+
+// Links that pass only small packets count as blocked. A leader behind them would otherwise show
+// only when it happens to get a large entry.
+void LivenessTracker::check_cut_off(uint32_t node) {
+  constexpr Duration kHandsOver = 10s;
+  const Host& here = cluster_.machine(node).host();
+  Instant& reached = pasts_[node - 1].reached;
+  for (uint32_t other = 1; other <= cluster_.nodes(); ++other) {
+    const Host& there = cluster_.machine(other).host();
+    if (other != node &&
+        !(world_.network().blocked(here, there) && world_.network().blocked(there, here))) {
+      reached = world_.now();
+    }
+  }
+  const NodeId id(node);
+  if (world_.now() - kHandsOver < std::max(reached, health_.since(id, id)) ||
+      !cluster_.takes_part(node)) {
+    return;
+  }
+  for (const auto& [shard, group] : cluster_.node(node)->parts().replicas->groups()) {
+    if (group->core().role() != raft::Role::kLeader ||
+        group->core().members().has_quorum([id](NodeId voter) { return voter == id; })) {
+      continue;
+    }
+    cluster_.verdict().liveness(
+        "leads_alone", fmt::format("node {} still leads shard {}, although all its links have "
+                                   "been blocked for {} s",
+                                   node, shard.value(), to_seconds(kHandsOver)));
+  }
 }
 
 // Two injected faults make a node refuse requests for seconds. Raft's messages still arrive, so

@@ -49,12 +49,14 @@ class LivenessTracker {
     uint64_t boots = 0;
     uint64_t disk_errors = 0;
     bool member = false;  // the others have admitted it since its first start
+    Instant reached{};    // when a link to another node was last free of blocks
   };
   void watch();
   void look();
   void look(uint32_t node);
   void look(uint32_t one, uint32_t other);
   void look_for_refused_snapshots();
+  void check_cut_off(uint32_t node);
   bool is_away(uint32_t node);
   void suffers(uint32_t one, uint32_t other, Duration time);
 

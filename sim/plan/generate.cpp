@@ -399,6 +399,7 @@ Plan draw_once(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) 
   if (loses_disks && plan.old_nodes == 0)
     plan.older_levels = root.stream("older levels").below(100) < scenario.older_levels ? 1 : 0;
   if (has_history) draw_history(root.stream("history"), scenario, plan);
+  draw_theme_prelude(root.stream("theme prelude"), theme, plan);
   return plan;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <set>
 
 #include "sim/plan/draw_faults.h"
 
@@ -111,19 +112,29 @@ class ThemeFaults {
     }
   }
 
-  // Other faults end within seconds, so they hide what a node does, or fails to do, after that.
-  void lasting_fault() {
+  // Other faults would soon take the node's leaderships, and hide that it keeps them.
+  void half_dead_node() {
+    constexpr uint32_t kFromMs = 3000;
+    constexpr uint32_t kUntilMs = 14'000;
+    if (plan_.nodes < 2) return;
+    // Those at 0 set the cluster up.
+    for (Fault& fault : plan_.faults)
+      fault.at_ms += fault.at_ms == 0 ? 0 : kUntilMs;
+    // One client works meanwhile, and the others wait for their faults.
+    std::set<uint32_t> started = {0};
+    for (Op& op : plan_.ops)
+      op.think_ms += started.insert(op.client).second ? kUntilMs : 0;
+    plan_.duration_ms += kUntilMs;
+    plan_.aims.clear();
+    add(kFromMs, FaultKind::kPartition, 1U << (between(1, plan_.founders()) - 1),
+        kSmallPacketBytes);
+    add(kUntilMs, FaultKind::kHeal);
+  }
+
+  // Other errors end within seconds, before a step counts or a date is corrected.
+  void lasting_wrong_clocks() {
     const uint32_t at = between(1000, 3000);
     const uint32_t lasts = plan_.duration_ms - std::min(plan_.duration_ms, at + 4000);
-    if (plan_.nodes >= 3 && rng_.chance(1, 2)) {
-      std::erase_if(plan_.faults, [](const Fault& fault) {
-        return fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kOneWay ||
-               fault.kind == FaultKind::kHeal;
-      });
-      add(at, FaultKind::kPartition, 1U << (node() - 1), kSmallPacketBytes);
-      add(at + lasts, FaultKind::kHeal);
-      return;
-    }
     std::erase_if(plan_.faults, [](const Fault& fault) { return fault.kind == FaultKind::kClock; });
     const int64_t offset = int64_t{between(2, 8)} * (rng_.chance(1, 3) ? 60'000 : -60'000);
     for (uint32_t n = 1; n <= plan_.nodes; ++n) {
@@ -159,8 +170,9 @@ Theme draw_theme(Rng rng, const Scenario& scenario) {
   constexpr std::array kThemes = {Theme::kSnapshots, Theme::kSnapshots, Theme::kRecovery,
                                   Theme::kRecovery,  Theme::kOldDisk,   Theme::kSpace,
                                   Theme::kClocks,    Theme::kBuckets,   Theme::kTransactions};
+  constexpr std::array kLongThemes = {Theme::kLastingClocks, Theme::kHalfDead};
   if (!wants(scenario, "theme") || scenario.fault_every_ms == 0) return Theme::kNone;
-  if (rng.chance(1, 2)) return rng.chance(1, 4) ? Theme::kLasting : Theme::kNone;
+  if (rng.chance(1, 2)) return rng.chance(1, 3) ? rng.pick(kLongThemes) : Theme::kNone;
   const Theme theme = rng.pick(kThemes);
   const bool needs_three = theme == Theme::kSnapshots || theme == Theme::kOldDisk;
   return needs_three && scenario.nodes_max < 3 ? Theme::kRecovery : theme;
@@ -210,10 +222,10 @@ Scenario with_theme(Theme theme, Scenario scenario) {
       shards(2, 6);
       prefer(&Scenario::buggify, 75);
       break;
-    case Theme::kLasting:
+    case Theme::kLastingClocks:
       prefer(&Scenario::duration_ms, 34'000);
-      prefer(&Scenario::fault_every_ms, 10'000);
       break;
+    case Theme::kHalfDead:
     case Theme::kClocks:
     case Theme::kNone:
       break;
@@ -228,7 +240,11 @@ void draw_theme_faults(Rng rng, Theme theme, Plan& plan) {
   if (theme == Theme::kOldDisk) faults.old_disk();
   if (theme == Theme::kSpace) faults.little_space();
   if (theme == Theme::kClocks) faults.wrong_clocks();
-  if (theme == Theme::kLasting) faults.lasting_fault();
+  if (theme == Theme::kLastingClocks) faults.lasting_wrong_clocks();
+}
+
+void draw_theme_prelude(Rng rng, Theme theme, Plan& plan) {
+  if (theme == Theme::kHalfDead) ThemeFaults(rng, plan).half_dead_node();
 }
 
 }  // namespace drumlin::sim

@@ -4,10 +4,34 @@
 
 #include <gtest/gtest.h>
 
+#include "drives/body_file.h"
+#include "replica/coding/messages.h"
 #include "replica/repair/check_interval.h"
 
 namespace drumlin::replica {
 namespace {
+
+TEST(ListedFragments, AFileThatIsCutShortIsNoFragment) {
+  shard::StripeSet set;
+  set.scheme = {4, 2};
+  shard::LargeBody body;
+  body.number = 7;
+  body.size = 16384;
+  body.chunk_bytes = 4096;
+  body.coding.attempt = 9;
+  const uint64_t whole = drives::file_bytes(4096, 4096);
+  const auto has = [&](std::vector<uint64_t> sizes, size_t files) {
+    ListedFragments listed;
+    listed.fragments.assign(files, {7, 9});
+    listed.file_bytes = std::move(sizes);
+    return listed.has(set, body);
+  };
+  EXPECT_TRUE(has({whole}, 1));
+  EXPECT_FALSE(has({whole - 1}, 1));
+  EXPECT_TRUE(has({0, whole}, 2)) << "another drive has it whole";
+  EXPECT_TRUE(has({}, 1)) << "earlier releases list no sizes";
+  EXPECT_FALSE(has({}, 0));
+}
 
 TEST(VerdictOfMajority, NeedsAMajorityAndLeavesStraysToTheLeader) {
   using enum shard::Verdict;
