@@ -162,10 +162,11 @@ class DeletedFromOutside(WithDrives):
         await_coding(self.world, coded_bodies=len(SIZES), degraded_bodies=0)
         for node in self.nodes:
             self.await_files(node, 2 * len(SIZES))
+        dry_run = functools.partial(admin, first, "drive", "remove", first.drives[0], "--force", "--dry-run")
+        wait_until("the cost says what it has not checked", lambda: "which were not read" in dry_run().stdout)
         for path in body_files(*self.nodes[1].drives, *self.nodes[2].drives):
             path.unlink()
-        cost = admin(first, "drive", "remove", first.drives[0], "--force", "--dry-run").stdout
-        self.assertIn(f"{len(SIZES)} coded bodies lack fragments already", cost)
+        self.assertIn(f"{len(SIZES)} coded bodies lack fragments already", dry_run().stdout)
 
 
 class Coded(WithDrives):

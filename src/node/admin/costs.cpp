@@ -108,7 +108,14 @@ std::string coded_bodies_at_risk(const Costs& parts, const drives::DrivePtr& dri
   if (risk.bodies == 0 && risk.uncounted_shards == 0)
     risk = inspect_shards(parts, concerned, drive->usable());
   const auto [bodies, uncounted_shards] = risk;
-  if (bodies == 0 && uncounted_shards == 0) return {};
+  if (bodies == 0 && uncounted_shards == 0) {
+    // A listing does not show damage, and this drive may have the fragments that make up for it.
+    if (!drive->usable()) return {};
+    return fmt::format(
+        "This drive's fragments of {} will be rebuilt from others, which were not read. Without "
+        "--force, its files are moved first.",
+        with_noun(concerned.size(), "shard"));
+  }
   if (bodies == 0) {
     return fmt::format(
         "The fragments of {} are not counted yet, and those on this drive may be needed.",
