@@ -36,6 +36,11 @@ template <typename Answer>
 Response respond_with(const Answer& answer, int status = 200) {
   return text_response(schema::text_of(answer), status);
 }
+template <typename Answer>
+Result<Response> respond_with(const Result<Answer>& answer, int status = 200) {
+  DRUMLIN_TRY(answer.status());
+  return respond_with(*answer, status);
+}
 Response no_content();
 // For a function that has written to the exchange itself, or has lost its client.
 Response already_sent();

@@ -44,7 +44,7 @@ Result<Response> answer_unknown_path(const Call& call) {
 // For a route that only shows the node's answer to a request without parameters.
 template <typename Request>
 Result<Response> relay(const AdminCall& call) {
-  return call.ask_node(Request{});
+  return call.relay(Request{});
 }
 
 // For routes that differ only in the second argument of their function.

@@ -99,7 +99,7 @@ api::Settings api_settings(const Frontends::Parts& node, const s3::Settings& of_
           config.encrypts};
 }
 
-api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
+api::AskNode channel_to(const Frontends::Parts& node, Runtime& runtime) {
   return [&node, &runtime](api::NodeRequest request) {
     return call_on(runtime, node.runtime, "frontend request",
                    [&] { return node.admin.answer(request); });
@@ -107,7 +107,7 @@ api::AskNode ask_node(const Frontends::Parts& node, Runtime& runtime) {
 }
 
 minio::CheckHealth health_check(const Frontends::Parts& node, Runtime& runtime) {
-  return [ask = ask_node(node, runtime)](bool to_stop) -> Status {
+  return [ask = channel_to(node, runtime)](bool to_stop) -> Status {
     using Probe = api::GetReady::Probe;
     return ask(api::GetReady{to_stop ? Probe::kCanStop : Probe::kReady}).status();
   };
@@ -116,9 +116,8 @@ minio::CheckHealth health_check(const Frontends::Parts& node, Runtime& runtime) 
 // New objects spread evenly over the shards, so the node that has the least space for each of its
 // replicas is full first. Erasure coding is left out, since a body is first stored as whole copies.
 s3::GetFreeBytes free_bytes_check(const Frontends::Parts& node, Runtime& runtime) {
-  return [ask = ask_node(node, runtime)]() -> Result<uint64_t> {
-    DRUMLIN_ASSIGN(const std::string text, ask(api::GetCluster{}));
-    DRUMLIN_ASSIGN(const auto cluster, schema::parse<schema::Cluster>(text));
+  return [ask = channel_to(node, runtime)]() -> Result<uint64_t> {
+    DRUMLIN_ASSIGN(const schema::Cluster cluster, ask_node(ask, api::GetCluster{}));
     uint64_t per_shard = UINT64_MAX;
     for (const schema::ClusterNode& each : cluster.nodes) {
       if (each.free_bytes && each.replicas > 0)
@@ -210,10 +209,10 @@ struct Frontends::Frontend {
         remote(own, node.router),
         store(reactor == 0 ? static_cast<store::Store&>(node.router) : remote),
         s3(own, observer, store, common.settings, common.s3, free_bytes_check(node, own)),
-        api(own, observer, store, api_settings(node, common.settings), ask_node(node, own),
+        api(own, observer, store, api_settings(node, common.settings), channel_to(node, own),
             {common.s3->callers, node.audit, std::bind_front(&s3::S3Handler::handle_as, &s3)}),
         minio_admin(own, log, store, common.minio_admin,
-                    [ask = ask_node(node, own)] { return ask(api::GetStatus{}); }),
+                    [ask = channel_to(node, own)] { return ask_node(ask, api::GetStatus{}); }),
         s3_server(common.s3_port.server(
             reactor, own, observer, [this](http::Exchange& exchange) { serve_s3(exchange); },
             [this](int status, std::string_view reason, http::ResponseHead& head,

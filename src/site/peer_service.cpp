@@ -291,7 +291,7 @@ Result<std::string> authenticate(Context& c, const Envelope& envelope) {
 
 }  // namespace
 
-Result<std::string> answer_peer(Context& c, std::string_view bytes) {
+Result<PeerAnswer> answer_peer(Context& c, std::string_view bytes) {
   const Result<Envelope> envelope = decode_envelope(bytes);
   if (!envelope.ok()) return Status(Code::kPermissionDenied, "this route is for another site");
   DRUMLIN_ASSIGN(std::string key, authenticate(c, *envelope));
@@ -309,9 +309,8 @@ Result<std::string> answer_peer(Context& c, std::string_view bytes) {
   // Each request may be sent again, so the sender need not know more.
   if (answer.is(Code::kAborted) || answer.is(Code::kOutcomeUnknown) || answer.is(Code::kExhausted))
     answer = Status(Code::kUnavailable, answer.status().message());
-  std::string out = encode_answer(std::move(answer));
-  out.append("\n").append(request.ok() ? change_of_roles(*request) : "");
-  return out;
+  return PeerAnswer(encode_answer(std::move(answer)),
+                    request.ok() ? change_of_roles(*request) : "");
 }
 
 }  // namespace drumlin::site

@@ -6,6 +6,6 @@
 namespace drumlin::site {
 
 // As Site::answer_peer().
-Result<std::string> answer_peer(Context& c, std::string_view bytes);
+Result<PeerAnswer> answer_peer(Context& c, std::string_view bytes);
 
 }  // namespace drumlin::site

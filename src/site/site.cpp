@@ -23,10 +23,6 @@ constexpr Duration kCommandPoll = 20ms;
 constexpr Duration kFenceTimeout = 2s;  // so that the answer can say whether it has succeeded
 constexpr int kRaces = 5;
 
-std::string status_json(const shard::SiteView& site, WallTime now) {
-  return schema::text_of(describe(site, now));
-}
-
 // Stores what `decide` returns. The standby's driver may take a new revision meanwhile.
 Result<SiteView> change_role(const Context& c,
                              const std::function<Result<ChangeSite>(const SiteView&)>& decide) {
@@ -104,42 +100,42 @@ void Site::stop() {
     link->close();
 }
 
-Result<std::string> Site::answer_peer(std::string_view request) {
+Result<PeerAnswer> Site::answer_peer(std::string_view request) {
   return site::answer_peer(*context_, request);
 }
 
-Result<std::string> Site::status() {
+Result<schema::Site> Site::status() {
   Context& c = *context_;
   const auto site = c.gate.read(c.deadline());
   // Shard 0 of an earlier release does not know the query, and has no second site.
-  if (site.is(Code::kUnsupported)) return status_json({}, c.now());
+  if (site.is(Code::kUnsupported)) return describe(shard::SiteView(), c.now());
   DRUMLIN_TRY(site.status());
-  return status_json(*site, c.now());
+  return describe(*site, c.now());
 }
 
-Result<std::string> Site::follow(const Follow& request) {
+Result<schema::Site> Site::follow(const Follow& request) {
   DRUMLIN_TRY(site::follow(*context_, request));
   return status();
 }
 
-Result<std::string> Site::switch_roles() {
+Result<schema::Site> Site::switch_roles() {
   Context& c = *context_;
   DRUMLIN_TRY(change_role(c, begin_switch).status());
   DRUMLIN_ASSIGN(const shard::SiteView site, await_step(c, "switch"));
-  return status_json(site, c.now());
+  return describe(site, c.now());
 }
 
-Result<std::string> Site::promote() {
+Result<schema::Site> Site::promote() {
   Context& c = *context_;
   DRUMLIN_TRY(change_role(c, begin_promotion).status());
   DRUMLIN_ASSIGN(const shard::SiteView promoted, await_step(c, "promotion"));
   const auto later = await(c, kFenceTimeout, [](const shard::SiteRecord& record) {
     return record.step != SiteStep::kFencing;
   });
-  return status_json(later.ok() ? *later : promoted, c.now());
+  return describe(later.ok() ? *later : promoted, c.now());
 }
 
-Result<std::string> Site::detach() {
+Result<schema::Site> Site::detach() {
   Context& c = *context_;
   bool changes = false;
   DRUMLIN_ASSIGN(SiteView site, change_role(c, [&](const SiteView& now) -> Result<ChangeSite> {
@@ -153,16 +149,16 @@ Result<std::string> Site::detach() {
     c.observer.log.info("site", "detached from the other site");
     DRUMLIN_TRY(c.settle(site));
   }
-  return status_json(site, c.now());
+  return describe(site, c.now());
 }
 
-Result<std::string> Site::verify() {
+Result<schema::Site> Site::verify() {
   Context& c = *context_;
   DRUMLIN_ASSIGN(const SiteView site, change_role(c, begin_verification));
-  return status_json(site, c.now());
+  return describe(site, c.now());
 }
 
-Result<std::string> Site::lost(const std::string& after, uint32_t limit) {
+Result<schema::LostChanges> Site::lost(const std::string& after, uint32_t limit) {
   const Context& c = *context_;
   DRUMLIN_ASSIGN(const shard::SiteView site, c.read_site());
   if (site.record.role != SiteRole::kFenced) {
@@ -173,8 +169,7 @@ Result<std::string> Site::lost(const std::string& after, uint32_t limit) {
             ". If its standby was promoted and cannot reach it, `drumlin admin site follow URL` "
             "fences it");
   }
-  DRUMLIN_ASSIGN(const schema::LostChanges page, list_lost(c, site, after, limit));
-  return schema::text_of(page);
+  return list_lost(c, site, after, limit);
 }
 
 }  // namespace drumlin::site

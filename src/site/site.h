@@ -32,6 +32,7 @@
 #include "observe/observer.h"
 #include "router/origin.h"
 #include "runtime/runtime.h"
+#include "schema/schema.h"
 #include "shard/site/record.h"
 
 namespace drumlin::replica {
@@ -73,6 +74,9 @@ struct Follow {
   bool discard_lost = false;  // gives up what only this cluster has
 };
 
+// The bytes for the other site; and for the audit log, the request's name if it changes a role.
+using PeerAnswer = std::pair<std::string, std::string_view>;
+
 struct Context;
 class PartnerClient;
 
@@ -90,20 +94,19 @@ class Site {
   router::OtherSite& other_site();
 
   // Answers a request of the other site (protocol.h). Yields. kPermissionDenied: it is not signed
-  // with the pair's key. Other failures are in the answer. A line follows that, for the audit log:
-  // the name of the request if it changes a role, else nothing.
-  Result<std::string> answer_peer(std::string_view request);
+  // with the pair's key. Other failures are in the answer.
+  Result<PeerAnswer> answer_peer(std::string_view request);
 
-  // The commands of operators. They yield, and answer with JSON. kFailedPrecondition: not in this
+  // The commands of operators. They yield. kFailedPrecondition: not in this
   // role; kInvalidArgument; kUnavailable. A change that has begun goes on without its caller.
-  Result<std::string> status();
-  Result<std::string> follow(const Follow& request);
-  Result<std::string> switch_roles();
-  Result<std::string> promote();
-  Result<std::string> detach();
-  Result<std::string> verify();  // only starts it; status() has the result
+  Result<schema::Site> status();
+  Result<schema::Site> follow(const Follow& request);
+  Result<schema::Site> switch_roles();
+  Result<schema::Site> promote();
+  Result<schema::Site> detach();
+  Result<schema::Site> verify();  // only starts it; status() has the result
   // A page of what only this fenced site has. `after`: "next" of the page before.
-  Result<std::string> lost(const std::string& after, uint32_t limit);
+  Result<schema::LostChanges> lost(const std::string& after, uint32_t limit);
 
  private:
   const std::unique_ptr<Context> context_;

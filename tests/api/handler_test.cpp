@@ -18,93 +18,53 @@ const std::string kGood = auth::make_basic({"access", "secret key"});
 
 // A node that has a verifier and segments, and has lost something of shard 4.
 struct FakeNode {
-  Result<std::string> answer(const GetReady& /*request*/) const {
+  template <typename Request>
+  static Result<typename Request::Answer> answer(const Request& /*request*/) {
+    return typename Request::Answer();
+  }
+  Result<std::monostate> answer(const GetReady& /*request*/) const {
     if (!why_not_ready.empty()) return Status(Code::kUnavailable, why_not_ready);
-    return std::string();
+    return std::monostate();
   }
-  static Result<std::string> answer(const GetHealth& request) {
-    return std::string(request.bundle ? "bundle" : "health");
-  }
-  static Result<std::string> answer(const CanStop& request) { return std::to_string(request.node); }
   Result<std::string> answer(const GetMetrics& /*request*/) {
     ++measured;
     return std::string("test_things_total 1\n");
   }
-  static Result<std::string> answer(const GetStatus& /*request*/) {
-    return std::string("{\"node\":1}\n");
+  static Result<schema::NodeStatus> answer(const GetStatus& /*request*/) {
+    return schema::NodeStatus{.node = 1};
   }
-  static Result<std::string> answer(const AcceptLoss& request) {
-    if (request.shard == 3) return std::string("{\"accepted\":true}\n");
+  static Result<schema::AcceptedLoss> answer(const AcceptLoss& request) {
+    if (request.shard == 3) return schema::AcceptedLoss{true};
     if (request.shard == 4) return Status(Code::kFailedPrecondition, "nothing");
     return Status(Code::kNotFound, "no such shard");
   }
-  Result<std::string> answer(const Verify& request) {
+  Result<schema::Verification> answer(const Verify& request) {
     if (!task.empty()) return Status(Code::kFailedPrecondition, "busy");
     task = std::string("now") + (request.deep ? " deep" : "") + (request.repair ? " repair" : "");
     return answer(GetVerified{});
   }
-  Result<std::string> answer(const GetVerified& /*request*/) const { return task + "\n"; }
-  Result<std::string> answer(const GetSegments& /*request*/) const {
-    if (!has_segments) return Status(Code::kUnsupported, "none");
-    return task + "\n";
+  Result<schema::Verification> answer(const GetVerified& /*request*/) const {
+    return schema::Verification{.running = !task.empty()};
   }
-  Result<std::string> answer(const CompactSegments& request) {
+  Result<schema::SegmentReport> answer(const GetSegments& /*request*/) const {
+    if (!has_segments) return Status(Code::kUnsupported, "none");
+    return schema::SegmentReport{.compacting = !task.empty()};
+  }
+  Result<schema::SegmentReport> answer(const CompactSegments& request) {
     task = request.waste_percent ? std::to_string(*request.waste_percent) : "count";
     return answer(GetSegments{});
   }
-  Result<std::string> answer(const ReplaceDisks& request) {
+  Result<schema::Replacement> answer(const ReplaceDisks& request) {
     if (!request.accept_loss) return Status(Code::kFailedPrecondition, "it has the last copies");
     task = "replace";
     for (const uint64_t node : request.nodes)
       task += " " + std::to_string(node);
-    return answer(GetCopies{});
+    return schema::Replacement();
   }
-  Result<std::string> answer(const GetCopies& /*request*/) const { return task + "\n"; }
-  static Result<std::string> answer(const GetMigrations& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const ListUnusedObjects& /*request*/) { return std::string(); }
-  static Result<std::string> answer(const GetCluster& request) {
-    return std::string(request.as_if_balancing ? "plan" : "cluster");
-  }
-  static Result<std::string> answer(const ChangeCluster& request) {
-    return std::to_string(request.node) + " " + std::to_string(request.number);
-  }
-  static Result<std::string> answer(const CreateToken& request) {
-    return std::to_string(request.lifetime_s);
-  }
-  static Result<std::string> answer(const GetDrives& request) {
-    return std::string(request.count_files ? "files" : "drives");
-  }
-  static Result<std::string> answer(const ChangeDrive& request) {
-    constexpr std::array kTasks = {"add ", "remove ", "force "};
-    return kTasks.at(static_cast<size_t>(request.task)) + request.drive;
-  }
-  static Result<std::string> answer(const GetCoding& /*request*/) { return std::string("coding"); }
-  static Result<std::string> answer(const ChangeCoding& request) {
-    return request.scheme + (request.now ? " now" : "");
-  }
-  static Result<std::string> answer(const GetEvents& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const GetSite& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const FollowSite& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const ChangeSite& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const ListLostChanges& /*request*/) {
-    return std::string("{}");
-  }
-  static Result<std::string> answer(const AnswerOtherSite& /*request*/) {
-    return std::string("{}");
-  }
-  static Result<std::string> answer(const GetNode& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const GetSlowRequests& /*request*/) {
-    return std::string("{}");
-  }
-  static Result<std::string> answer(const GetHistory& /*request*/) { return std::string("{}"); }
-  static Result<std::string> answer(const GetShardLog& request) {
-    return std::to_string(request.shard) + " " + std::to_string(request.limit);
-  }
-  static Result<std::string> answer(const VerifyAudit& /*request*/) { return std::string("{}"); }
-  Result<std::string> answer(const Undelivered& request) {
-    constexpr std::array kTasks = {"list", "resend", "discard"};
-    task = kTasks.at(static_cast<size_t>(request.task));
-    return task + " " + request.bucket + " " + request.after;
+  Result<schema::UndeliveredPage> answer(const Undelivered& request) {
+    constexpr std::array kTasks = {"list ", "resend ", "discard "};
+    task = kTasks.at(static_cast<size_t>(request.task)) + request.bucket + " " + request.after;
+    return schema::UndeliveredPage();
   }
 
   std::string why_not_ready;
@@ -135,7 +95,10 @@ struct ApiTest : ::testing::Test {
   ApiTest()
       : handler(world, world.observer(), store, {{"access", "secret key"}, "a token to look with"},
                 [this](const NodeRequest& request) {
-                  return request.visit([this](const auto& each) { return node.answer(each); });
+                  return request.visit([this](const auto& each) -> Result<std::any> {
+                    DRUMLIN_ASSIGN(auto answer, node.answer(each));
+                    return std::any(std::move(answer));
+                  });
                 }),
         server(
             world, world.observer(), *world.listen(kHere), http::Limits{},
@@ -159,6 +122,11 @@ struct ApiTest : ::testing::Test {
       out = std::move(*response);
     });
     return out;
+  }
+  // What the node was told by a request that succeeds.
+  std::string task_after(std::string method, std::string target) {
+    EXPECT_EQ(call(std::move(method), std::move(target), kGood).head.status / 100, 2);
+    return node.task;
   }
   static std::string error_of(const http::Client::Response& response) {
     return std::string(boost::json::parse(response.body).at("error").as_string());
@@ -197,8 +165,9 @@ TEST_F(ApiTest, BeginsToVerifyAndSaysHowFarItIs) {
   EXPECT_EQ(node.task, "");
   const auto begun = call("POST", "/v1/verify?deep&repair", kGood);
   EXPECT_EQ(begun.head.status, 202);
-  EXPECT_EQ(begun.body, "now deep repair\n");
-  EXPECT_EQ(call("GET", "/v1/verify", kGood).body, "now deep repair\n");
+  EXPECT_EQ(node.task, "now deep repair");
+  EXPECT_TRUE(schema::parse<schema::Verification>(begun.body).value().running);
+  EXPECT_EQ(call("GET", "/v1/verify", kGood).body, begun.body);
   EXPECT_EQ(call("POST", "/v1/verify", kGood).head.status, 409);
 }
 
@@ -213,11 +182,12 @@ TEST_F(ApiTest, SegmentsAreCountedAndCompacted) {
         << query;
   }
   EXPECT_EQ(node.task, "");
-  EXPECT_EQ(call("POST", "/v1/segments/count", kGood).body, "count\n");
+  EXPECT_EQ(task_after("POST", "/v1/segments/count"), "count");
   const auto begun = call("POST", "/v1/segments/compact?waste=30", kGood);
   EXPECT_EQ(begun.head.status, 202);
-  EXPECT_EQ(begun.body, "30\n");
-  EXPECT_EQ(call("GET", "/v1/segments", kGood).body, "30\n");
+  EXPECT_EQ(node.task, "30");
+  EXPECT_TRUE(schema::parse<schema::SegmentReport>(begun.body).value().compacting);
+  EXPECT_EQ(call("GET", "/v1/segments", kGood).body, begun.body);
   node.has_segments = false;
   for (const char* method : {"GET", "POST"}) {
     const std::string task_of = std::string(method) == "GET" ? "" : "/count";
@@ -234,8 +204,8 @@ TEST_F(ApiTest, LostDisksAreReplaced) {
   const auto refused = call("POST", "/v1/replace?nodes=2", kGood);
   EXPECT_EQ(refused.head.status, 409);
   EXPECT_EQ(error_of(refused), "Refused");
-  EXPECT_EQ(call("POST", "/v1/replace?nodes=2,3&accept-loss", kGood).body, "replace 2 3\n");
-  EXPECT_EQ(call("GET", "/v1/copies", kGood).body, "replace 2 3\n");
+  EXPECT_EQ(task_after("POST", "/v1/replace?nodes=2,3&accept-loss"), "replace 2 3");
+  EXPECT_EQ(call("GET", "/v1/copies", kGood).body, schema::text_of(schema::Copies()));
 }
 
 TEST_F(ApiTest, UndeliveredMessagesAreListedResentAndDiscarded) {
@@ -243,10 +213,9 @@ TEST_F(ApiTest, UndeliveredMessagesAreListedResentAndDiscarded) {
   EXPECT_EQ(call("PUT", "/v1/undelivered", kGood).head.status, 405);
   EXPECT_EQ(call("DELETE", "/v1/undelivered?buckets=photos", kGood).head.status, 400);
   EXPECT_EQ(node.task, "");
-  EXPECT_EQ(call("GET", "/v1/undelivered?bucket=photos&after=a%2Bb", kGood).body,
-            "list photos a+b");
-  EXPECT_EQ(call("POST", "/v1/undelivered?bucket=photos", kGood).body, "resend photos ");
-  EXPECT_EQ(call("DELETE", "/v1/undelivered", kGood).body, "discard  ");
+  EXPECT_EQ(task_after("GET", "/v1/undelivered?bucket=photos&after=a%2Bb"), "list photos a+b");
+  EXPECT_EQ(task_after("POST", "/v1/undelivered?bucket=photos"), "resend photos ");
+  EXPECT_EQ(task_after("DELETE", "/v1/undelivered"), "discard  ");
 }
 
 TEST_F(ApiTest, HealthNeedsNoCredentials) {
@@ -281,7 +250,7 @@ TEST_F(ApiTest, EverythingElseNeedsThem) {
 TEST_F(ApiTest, StatusAndMetrics) {
   const auto status = call("GET", "/v1/status", kGood);
   EXPECT_EQ(status.head.status, 200);
-  EXPECT_EQ(status.body, "{\"node\":1}\n");
+  EXPECT_EQ(schema::parse<schema::NodeStatus>(status.body).value().node, 1U);
   const auto metrics = call("GET", "/metrics", kGood);
   EXPECT_EQ(metrics.head.status, 200);
   EXPECT_EQ(metrics.head.headers.get("Content-Type"), "text/plain; version=0.0.4; charset=utf-8");

@@ -15,6 +15,7 @@
 #include "auth/basic.h"
 #include "base/text/uri.h"
 #include "http/client.h"
+#include "tests/api/default_answers.h"
 #include "tests/router/cluster.h"
 
 namespace drumlin::api {
@@ -38,9 +39,8 @@ struct KvTest : ::testing::Test {
       Settings settings{kKvRoot};
       settings.request_timeout = 5s;
       settings.body_bytes_per_user = 8 << 20;
-      handler = std::make_unique<Handler>(
-          c.world, c.world.observer(), *store, settings,
-          [](const NodeRequest& /*request*/) { return std::string("{}\n"); });
+      handler = std::make_unique<Handler>(c.world, c.world.observer(), *store, settings,
+                                          answer_with_defaults);
       server = std::make_unique<http::Server>(
           c.world, c.world.observer(), *c.world.listen(kKvListener), http::Limits{},
           [this](http::Exchange& exchange) { handler->handle(exchange); }, Handler::error);

@@ -78,7 +78,7 @@ s3::Settings settings_of_s3() {
   return out;
 }
 
-Result<std::string> no_node(const api::NodeRequest& /*request*/) {
+Result<std::any> no_node(const api::NodeRequest& /*request*/) {
   return Status(Code::kUnsupported, "the rig has only routers");
 }
 

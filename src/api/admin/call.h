@@ -50,12 +50,17 @@ struct AdminCall : RouteCall {
   Result<typename T::Answer> ask(T request) const {
     return services.store.ask(std::move(request), {deadline(), access, &error.as_of});
   }
-  // The node's answer as the response. Failures are 503, but for `exceptions`. May yield.
-  Result<Response> ask_node(NodeRequest request, std::initializer_list<ErrorRule> exceptions = {},
-                            std::string_view type = kJson) const {
-    auto said = node(std::move(request));
-    DRUMLIN_TRY(translate(said.status(), exceptions, {503, "Unavailable"}));
-    return text_response(std::move(*said), 200, type);
+  // Failures become `otherwise`, but for `exceptions`. May yield.
+  template <typename T>
+  Result<typename T::Answer> ask_node(T request, std::initializer_list<ErrorRule> exceptions = {},
+                                      ErrorCode otherwise = {503, "Unavailable"}) const {
+    auto answer = api::ask_node(node, std::move(request));
+    DRUMLIN_TRY(translate(answer.status(), exceptions, otherwise));
+    return answer;
+  }
+  // The same, with the answer as the response.
+  Result<Response> relay(auto request, std::initializer_list<ErrorRule> exceptions = {}) const {
+    return respond_with(ask_node(std::move(request), exceptions));
   }
   Result<store::UserTablePtr> users_now() const { return ask(store::GetUsers{/*now=*/true}); }
   Status may(auth::Action action) const {

@@ -18,10 +18,10 @@ std::optional<uint64_t> number_in_query(const AdminCall& call, std::string_view 
   return parse_unsigned(parameter_of(call.exchange.head().target, name).value_or(""));
 }
 
-Result<Response> ask_for_change(const AdminCall& call, NodeRequest request) {
-  return call.ask_node(std::move(request), {{Code::kNotFound, 404, "NotFound"},
-                                            {Code::kInvalidArgument, 400, "InvalidArgument"},
-                                            {Code::kFailedPrecondition, 409, "Refused"}});
+Result<Response> ask_for_change(const AdminCall& call, auto request) {
+  return call.relay(std::move(request), {{Code::kNotFound, 404, "NotFound"},
+                                         {Code::kInvalidArgument, 400, "InvalidArgument"},
+                                         {Code::kFailedPrecondition, 409, "Refused"}});
 }
 
 // For the changes that may lower what the cluster survives.
@@ -44,7 +44,7 @@ Result<Response> create_token(const AdminCall& call) {
 }
 
 Result<Response> show_node(const AdminCall& call) {
-  return call.ask_node(
+  return call.relay(
       GetNode{parse_unsigned(call.names[0]).value()},
       {{Code::kNotFound, 404, "NotFound"}, {Code::kUnsupported, 501, "NotSupportedYet"}});
 }
@@ -68,7 +68,7 @@ Result<Response> set_balance(const AdminCall& call) {
   const auto dry_run = call.flag("dry-run");
   if (!off || !dry_run || (*off && *dry_run))
     return call.bad_request("wanted: no query, ?off or ?dry-run");
-  if (*dry_run) return call.ask_node(GetCluster{true});
+  if (*dry_run) return call.relay(GetCluster{true});
   const ClusterTask task = *off ? ClusterTask::kBalanceOff : ClusterTask::kBalanceOn;
   return ask_for_change(call, ChangeCluster{task});
 }

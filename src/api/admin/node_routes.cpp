@@ -42,28 +42,26 @@ Result<Response> answer_replacement(const AdminCall& call, bool dry_run) {
         "only their disks had may be lost");
   }
   request->dry_run = dry_run;
-  return call.ask_node(*request, {{Code::kInvalidArgument, 400, "InvalidArgument"},
-                                  {Code::kFailedPrecondition, 409, "Refused"}});
+  return call.relay(*request, {{Code::kInvalidArgument, 400, "InvalidArgument"},
+                               {Code::kFailedPrecondition, 409, "Refused"}});
 }
 
 Result<Response> answer_probe(const AdminCall& call, GetReady::Probe probe, std::string_view no,
                               std::string_view yes) {
-  DRUMLIN_TRY(call.translate(call.node(GetReady{probe}).status(), {}, {503, no}));
+  DRUMLIN_TRY(call.ask_node(GetReady{probe}, {}, {503, no}).status());
   return text_response(std::string(yes));
 }
 
 Result<Response> answer_loss(const AdminCall& call, bool dry_run) {
   const auto shard = static_cast<uint32_t>(parse_unsigned(call.names[0]).value());
-  return call.ask_node(
-      AcceptLoss{shard, dry_run},
-      {{Code::kNotFound, 404, "NoSuchShard"}, {Code::kFailedPrecondition, 409, "NothingLost"}});
+  return call.relay(AcceptLoss{shard, dry_run}, {{Code::kNotFound, 404, "NoSuchShard"},
+                                                 {Code::kFailedPrecondition, 409, "NothingLost"}});
 }
 
-Result<Response> answer_segments(const AdminCall& call, int status,
-                                 const Result<std::string>& segments) {
-  DRUMLIN_TRY(call.translate(segments.status(), {{Code::kNoSpace, 507, "InsufficientStorage"}},
-                             {409, "NoSegments"}));
-  return text_response(*segments, status);
+Result<Response> answer_segments(const AdminCall& call, int status, auto request) {
+  return respond_with(
+      call.ask_node(request, {{Code::kNoSpace, 507, "InsufficientStorage"}}, {409, "NoSegments"}),
+      status);
 }
 
 }  // namespace
@@ -85,7 +83,7 @@ Result<Response> probe_can_stop(const AdminCall& call) {
 }
 
 Result<Response> get_health_bundle(const AdminCall& call) {
-  return call.ask_node(GetHealth{/*bundle=*/true});
+  return call.relay(GetHealth{/*bundle=*/true});
 }
 
 Result<Response> get_can_stop(const AdminCall& call) {
@@ -93,11 +91,12 @@ Result<Response> get_can_stop(const AdminCall& call) {
   const uint64_t node = parse_unsigned(given.value_or("")).value_or(0);
   if (given && node == 0) return call.bad_request("wanted: ?node=N, the id of a node");
   // Not 404, by which clients know an earlier release.
-  return call.ask_node(CanStop{node}, {{Code::kNotFound, 400, "InvalidArgument"}});
+  return call.relay(CanStop{node}, {{Code::kNotFound, 400, "InvalidArgument"}});
 }
 
 Result<Response> get_metrics(const AdminCall& call) {
-  return call.ask_node(GetMetrics{}, {}, "text/plain; version=0.0.4; charset=utf-8");
+  DRUMLIN_ASSIGN(std::string text, call.ask_node(GetMetrics{}));
+  return text_response(std::move(text), 200, "text/plain; version=0.0.4; charset=utf-8");
 }
 
 Result<Response> get_openapi(const AdminCall& /*call*/) {
@@ -109,29 +108,27 @@ Result<Response> get_shard_log(const AdminCall& call) {
   const uint64_t limit = parse_unsigned(call.parameter("limit").value_or("50")).value_or(0);
   if (limit == 0 || limit > kMaxEntries) return call.bad_request("wanted: ?limit=N, from 1 to 200");
   const auto shard = static_cast<uint32_t>(parse_unsigned(call.names[0]).value());
-  return call.ask_node(GetShardLog{shard, static_cast<uint32_t>(limit)},
-                       {{Code::kNotFound, 404, "NoSuchShard"}});
+  return call.relay(GetShardLog{shard, static_cast<uint32_t>(limit)},
+                    {{Code::kNotFound, 404, "NoSuchShard"}});
 }
 
 Result<Response> verify_audit_log(const AdminCall& call) {
-  return call.ask_node(VerifyAudit{}, {{Code::kFailedPrecondition, 409, "NoAuditFile"}});
+  return call.relay(VerifyAudit{}, {{Code::kFailedPrecondition, 409, "NoAuditFile"}});
 }
 
 Result<Response> start_verification(const AdminCall& call) {
   const auto deep = call.flag("deep");
   const auto repair = call.flag("repair");
   if (!deep || !repair) return call.bad_request("deep and repair are true or false");
-  const auto started = call.node(Verify{*deep, *repair});
-  DRUMLIN_TRY(call.translate(started.status(), {}, {409, "UnderWay"}));
-  return text_response(*started, 202);
+  return respond_with(call.ask_node(Verify{*deep, *repair}, {}, {409, "UnderWay"}), 202);
 }
 
 Result<Response> get_segments(const AdminCall& call) {
-  return answer_segments(call, 200, call.node(GetSegments{}));
+  return answer_segments(call, 200, GetSegments{});
 }
 
 Result<Response> count_segments(const AdminCall& call) {
-  return answer_segments(call, 202, call.node(CompactSegments{}));
+  return answer_segments(call, 202, CompactSegments{});
 }
 
 Result<Response> compact_segments(const AdminCall& call) {
@@ -139,7 +136,7 @@ Result<Response> compact_segments(const AdminCall& call) {
   const uint64_t waste = parse_unsigned(digits).value_or(0);
   if (name != "waste" || waste < 1 || waste > 50)
     return call.bad_request("wanted: ?waste=P, a percentage from 1 to 50");
-  return answer_segments(call, 202, call.node(CompactSegments{static_cast<uint32_t>(waste)}));
+  return answer_segments(call, 202, CompactSegments{static_cast<uint32_t>(waste)});
 }
 
 Result<Response> replace_disks(const AdminCall& call) {
@@ -159,16 +156,16 @@ Result<Response> get_loss(const AdminCall& call) {
 }
 
 Result<Response> handle_undelivered(const AdminCall& call, Undelivered::Task task) {
-  return call.ask_node(Undelivered{task, call.parameter("bucket").value_or(""),
-                                   call.parameter("after").value_or("")});
+  return call.relay(Undelivered{task, call.parameter("bucket").value_or(""),
+                                call.parameter("after").value_or("")});
 }
 
 Result<Response> list_unused_objects(const AdminCall& call) {
-  return call.ask_node(ListUnusedObjects{call.names[0], call.parameter("folder").value_or(""),
-                                         call.parameter("after").value_or("")},
-                       {{Code::kNotFound, 404, "NotFound"},
-                        {Code::kInvalidArgument, 400, "InvalidArgument"},
-                        {Code::kUnsupported, 501, "NotSupportedYet"}});
+  return call.relay(ListUnusedObjects{call.names[0], call.parameter("folder").value_or(""),
+                                      call.parameter("after").value_or("")},
+                    {{Code::kNotFound, 404, "NotFound"},
+                     {Code::kInvalidArgument, 400, "InvalidArgument"},
+                     {Code::kUnsupported, 501, "NotSupportedYet"}});
 }
 
 }  // namespace drumlin::api

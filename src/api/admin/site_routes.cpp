@@ -13,11 +13,11 @@ constexpr uint64_t kMaxLostChanges = 10'000;
 constexpr uint64_t kLargestMaxLagMs = uint64_t{365} * 24 * 3600 * 1000;
 constexpr size_t kMaxLinkRequestBytes = size_t{4} << 20U;  // a cut of the most shards
 
-Result<Response> ask_about_site(const AdminCall& call, NodeRequest request) {
-  return call.ask_node(std::move(request), {{Code::kInvalidArgument, 400, "InvalidArgument"},
-                                            {Code::kFailedPrecondition, 409, "Refused"},
-                                            {Code::kOutcomeUnknown, 500, "OutcomeUnknown"},
-                                            {Code::kUnsupported, 501, "NotSupportedYet"}});
+Result<Response> ask_about_site(const AdminCall& call, auto request) {
+  return call.relay(std::move(request), {{Code::kInvalidArgument, 400, "InvalidArgument"},
+                                         {Code::kFailedPrecondition, 409, "Refused"},
+                                         {Code::kOutcomeUnknown, 500, "OutcomeUnknown"},
+                                         {Code::kUnsupported, 501, "NotSupportedYet"}});
 }
 
 }  // namespace
@@ -65,15 +65,12 @@ Result<Response> list_lost_changes(const AdminCall& call) {
 Result<Response> answer_other_site(const AdminCall& call) {
   auto body = read_body(call.exchange, kMaxLinkRequestBytes);
   if (!body.ok()) return call.bad_request(body.status().message());
-  DRUMLIN_ASSIGN(Response response, call.ask_node(AnswerOtherSite{std::move(*body)},
-                                                  {{Code::kPermissionDenied, 403, "Forbidden"}},
-                                                  "application/octet-stream"));
-  const size_t end = response.text.rfind('\n');
-  const std::string change = response.text.substr(end + 1);
+  DRUMLIN_ASSIGN(auto answer, call.ask_node(AnswerOtherSite{std::move(*body)},
+                                            {{Code::kPermissionDenied, 403, "Forbidden"}}));
+  auto& [bytes, change] = answer;
   call.note.important = !change.empty();
-  if (!change.empty()) call.note.resource = "/v1/site/link " + change;
-  response.text.resize(end);
-  return response;
+  if (!change.empty()) call.note.resource = "/v1/site/link " + std::string(change);
+  return text_response(std::move(bytes), 200, "application/octet-stream");
 }
 
 }  // namespace drumlin::api

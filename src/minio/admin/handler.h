@@ -18,6 +18,7 @@
 #include "observe/log.h"
 #include "runtime/reactors.h"
 #include "runtime/runtime.h"
+#include "schema/schema.h"
 #include "store/store.h"
 
 namespace drumlin::minio {
@@ -39,7 +40,7 @@ struct AdminShared {
 };
 
 // The JSON of GET /v1/status. May yield.
-using GetNodeStatus = std::function<Result<std::string>()>;
+using GetNodeStatus = std::function<Result<schema::NodeStatus>()>;
 
 class AdminHandler {
  public:

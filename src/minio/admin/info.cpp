@@ -66,8 +66,7 @@ Status add_usage(const AdminCall& call, json::object& info) {
 }  // namespace
 
 Result<std::string> show_cluster(AdminCall& call) {
-  DRUMLIN_ASSIGN(const std::string text, call.node_status());
-  DRUMLIN_ASSIGN(const auto status, schema::parse<schema::NodeStatus>(text));
+  DRUMLIN_ASSIGN(const schema::NodeStatus status, call.node_status());
   const bool ready = status.ready;
   json::object info{{"mode", ready ? "online" : "initializing"},
                     {"region", call.shared.region},

@@ -11,12 +11,11 @@ Result<std::string> control_service(AdminCall& call) {
   namespace json = boost::json;
   if (call.parameter("action") != "restart")
     return Status(Code::kUnsupported, alternative_to("service"));
-  DRUMLIN_ASSIGN(const std::string text, call.node_status());
-  const json::value status = json::parse(text);
+  DRUMLIN_ASSIGN(const schema::NodeStatus status, call.node_status());
   json::array results;
-  for (const json::value& member : status.at("members").as_array()) {
-    json::object result{{"host", member.at("s3")}};
-    if (!member.at("connected").as_bool()) result["err"] = "the node is not connected";
+  for (const schema::Member& member : status.members) {
+    json::object result{{"host", member.s3}};
+    if (!member.connected) result["err"] = "the node is not connected";
     results.push_back(std::move(result));
   }
   return json::serialize(json::object{{"action", "restart"},

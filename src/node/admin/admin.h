@@ -19,9 +19,9 @@
 namespace drumlin::node {
 
 struct ClusterAdmin : LocalNode {
-  Result<std::string> on(const api::GetCluster& request) const;
-  Result<std::string> on(const api::ChangeCluster& request) const;
-  Result<std::string> on(const api::CreateToken& request) const;
+  Result<schema::Cluster> on(const api::GetCluster& request) const;
+  Result<schema::Cluster> on(const api::ChangeCluster& request) const;
+  Result<schema::JoinToken> on(const api::CreateToken& request) const;
 
   membership::RegistryUpdater& registry;
   membership::Reports& reports;
@@ -31,8 +31,8 @@ struct ClusterAdmin : LocalNode {
 };
 
 struct CodingAdmin : LocalNode {
-  Result<std::string> on(const api::GetCoding& request) const;
-  Result<std::string> on(const api::ChangeCoding& request) const;
+  Result<schema::Coding> on(const api::GetCoding& request) const;
+  Result<schema::Coding> on(const api::ChangeCoding& request) const;
 
   membership::RegistryUpdater& registry;
   membership::Reports& reports;
@@ -41,8 +41,8 @@ struct CodingAdmin : LocalNode {
 };
 
 struct DriveAdmin : LocalNode {
-  Result<std::string> on(const api::GetDrives& request) const;
-  Result<std::string> on(const api::ChangeDrive& request) const;
+  Result<schema::DriveList> on(const api::GetDrives& request) const;
+  Result<schema::DriveList> on(const api::ChangeDrive& request) const;
 
   const DataDirectory& data;
   replica::ReplicaSet& replicas;
@@ -52,11 +52,11 @@ struct DriveAdmin : LocalNode {
 };
 
 struct StorageAdmin : LocalNode {
-  Result<std::string> on(const api::Verify& request) const;
-  Result<std::string> on(const api::GetVerified& request) const;
-  Result<std::string> on(const api::GetSegments& request) const;
-  Result<std::string> on(const api::CompactSegments& request) const;
-  Result<std::string> on(const api::GetMigrations& request) const;
+  Result<schema::Verification> on(const api::Verify& request) const;
+  Result<schema::Verification> on(const api::GetVerified& request) const;
+  Result<schema::SegmentReport> on(const api::GetSegments& request) const;
+  Result<schema::SegmentReport> on(const api::CompactSegments& request) const;
+  Result<schema::Migrations> on(const api::GetMigrations& request) const;
 
   const Storage& storage;
   replica::ReplicaSet& replicas;
@@ -64,9 +64,9 @@ struct StorageAdmin : LocalNode {
 };
 
 struct RecoveryAdmin {
-  Result<std::string> on(const api::AcceptLoss& request) const;
-  Result<std::string> on(const api::ReplaceDisks& request) const;
-  Result<std::string> on(const api::GetCopies& request) const;
+  Result<schema::AcceptedLoss> on(const api::AcceptLoss& request) const;
+  Result<schema::Replacement> on(const api::ReplaceDisks& request) const;
+  Result<schema::Copies> on(const api::GetCopies& request) const;
 
   const membership::LocalRegistry& registry;
   membership::Reports& reports;
@@ -75,9 +75,9 @@ struct RecoveryAdmin {
 };
 
 struct EventAdmin {
-  Result<std::string> on(const api::Undelivered& request) const;
-  Result<std::string> on(const api::ListUnusedObjects& request) const;
-  Result<std::string> on(const api::VerifyAudit& request) const;
+  Result<schema::UndeliveredPage> on(const api::Undelivered& request) const;
+  Result<schema::UnusedObjects> on(const api::ListUnusedObjects& request) const;
+  Result<schema::AuditVerification> on(const api::VerifyAudit& request) const;
 
   const Config& config;
   remote::Remotes& remotes;
@@ -85,11 +85,11 @@ struct EventAdmin {
 };
 
 struct SiteAdmin {
-  Result<std::string> on(const api::GetSite& request) const;
-  Result<std::string> on(const api::FollowSite& request) const;
-  Result<std::string> on(const api::ChangeSite& request) const;
-  Result<std::string> on(const api::ListLostChanges& request) const;
-  Result<std::string> on(const api::AnswerOtherSite& request) const;
+  Result<schema::Site> on(const api::GetSite& request) const;
+  Result<schema::Site> on(const api::FollowSite& request) const;
+  Result<schema::Site> on(const api::ChangeSite& request) const;
+  Result<schema::LostChanges> on(const api::ListLostChanges& request) const;
+  Result<api::AnswerOtherSite::Answer> on(const api::AnswerOtherSite& request) const;
 
   site::Site& site;
 };
@@ -97,7 +97,7 @@ struct SiteAdmin {
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): an aggregate of references
 struct Admin {
   // On the first reactor. May yield.
-  Result<std::string> answer(const api::NodeRequest& request);
+  Result<std::any> answer(const api::NodeRequest& request);
 
   const StatusPage& status;
   health::Doctor& doctor;

@@ -40,7 +40,7 @@ class ClusterPage {
         holdings_(survey_.holdings(registry_)),
         planned_(placement::plan_moves(registry_, load_)) {}
 
-  std::string text(schema::Strings cost = {}) const {
+  schema::Cluster describe(schema::Strings cost = {}) const {
     const placement::Backlog left = placement::backlog_of(
         registry_, load_, planned_, membership::expected_bytes_per_s(parts_.config));
     schema::Cluster out{.version = registry_.version,
@@ -70,7 +70,7 @@ class ClusterPage {
           name_of(move.reason);
     }
     if (registry_.coding.changes != 0) out.coding = cluster_coding(registry_, survey_);
-    return schema::text_of(out);
+    return out;
   }
 
  private:
@@ -279,14 +279,14 @@ Status apply_change(Registry& registry, const api::ChangeCluster& request,
 
 }  // namespace
 
-Result<std::string> ClusterAdmin::on(const api::GetCluster& request) const {
+Result<schema::Cluster> ClusterAdmin::on(const api::GetCluster& request) const {
   membership::Survey survey = reports.survey();
   Registry shown = registry.get();
   if (request.as_if_balancing) placement::set_balance(shown, true);
-  return ClusterPage(*this, std::move(shown), std::move(survey)).text();
+  return ClusterPage(*this, std::move(shown), std::move(survey)).describe();
 }
 
-Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
+Result<schema::Cluster> ClusterAdmin::on(const api::ChangeCluster& request) const {
   membership::Survey survey = reports.survey();
   // A removal often follows a drain at once, when the new leaders are still counting.
   const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
@@ -306,10 +306,10 @@ Result<std::string> ClusterAdmin::on(const api::ChangeCluster& request) const {
   DRUMLIN_TRY(changed);
   if (!request.dry_run) next = registry.get();
   const std::vector<std::string> cost = costs.of_change(before, next);
-  return ClusterPage(*this, std::move(next), std::move(survey)).text(cost);
+  return ClusterPage(*this, std::move(next), std::move(survey)).describe(cost);
 }
 
-Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
+Result<schema::JoinToken> ClusterAdmin::on(const api::CreateToken& request) const {
   const uint64_t id = runtime.secure_u64() | 1U;
   const Duration lifetime = std::chrono::seconds(request.lifetime_s);
   // A token begins at the earliest time, so that no correction of the clocks prolongs it. It ends
@@ -329,9 +329,8 @@ Result<std::string> ClusterAdmin::on(const api::CreateToken& request) const {
   DRUMLIN_TRY(
       registry.change([&](Registry& next) { return placement::add_token(next, id, now, lifetime); },
                       after(runtime.clock(), kClusterChangeTimeout)));
-  return schema::text_of(schema::JoinToken{membership::token_text(config, id),
-                                           given.self().peer.to_string(),
-                                           request.lifetime_s - lost_s});
+  return schema::JoinToken{membership::token_text(config, id), given.self().peer.to_string(),
+                           request.lifetime_s - lost_s};
 }
 
 }  // namespace drumlin::node

@@ -94,24 +94,24 @@ Result<coding::Scheme> parse_scheme(const std::string& text) {
   return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
 }
 
-std::string show_coding(const health::Monitor& monitor, const placement::Registry& cluster,
-                        const membership::Survey& survey, schema::Strings cost = {}) {
+schema::Coding show_coding(const health::Monitor& monitor, const placement::Registry& cluster,
+                           const membership::Survey& survey, schema::Strings cost = {}) {
   schema::Coding out = cluster_coding(cluster, survey);
   out.active_nodes = cluster.active().size();
   describe_scheme(cluster, out);
   out.warnings = coding_warnings(monitor, survey);
   out.cost = std::move(cost);
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace
 
-Result<std::string> CodingAdmin::on(const api::GetCoding& /*request*/) const {
+Result<schema::Coding> CodingAdmin::on(const api::GetCoding& /*request*/) const {
   const membership::Survey survey = reports.survey();
   return show_coding(monitor, registry.get(), survey);
 }
 
-Result<std::string> CodingAdmin::on(const api::ChangeCoding& request) const {
+Result<schema::Coding> CodingAdmin::on(const api::ChangeCoding& request) const {
   std::optional<coding::Scheme> scheme;
   if (!request.scheme.empty()) {
     DRUMLIN_ASSIGN(scheme, parse_scheme(request.scheme));

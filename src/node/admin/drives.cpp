@@ -34,7 +34,7 @@ bool is_refilling(const DriveAdmin& parts) {
          parts.reports.survey().coding().refilling.contains(parts.config.id);
 }
 
-std::string list_drives(const DriveAdmin& parts, bool with_files, schema::Strings cost = {}) {
+schema::DriveList list_drives(const DriveAdmin& parts, bool with_files, schema::Strings cost = {}) {
   schema::DriveList out{.node = parts.config.id.value(), .cost = std::move(cost)};
   for (const drives::DrivePtr& drive : std::vector(parts.data.drives->all())) {
     out.drives.push_back(describe_drive(parts, parts.replicas.space(), *drive));
@@ -44,7 +44,7 @@ std::string list_drives(const DriveAdmin& parts, bool with_files, schema::String
   out.refilling = is_refilling(parts);
   out.bodies_in_segments = parts.replicas.chunk_upkeep().bodies_in_rows();
   out.warnings = health::warnings_of(parts.monitor.conditions(), "drive");
-  return schema::text_of(out);
+  return out;
 }
 
 Status add_drive(const DriveAdmin& parts, const std::string& path, bool adopt) {
@@ -80,12 +80,12 @@ Result<std::vector<std::string>> remove_drive(const DriveAdmin& parts,
 
 }  // namespace
 
-Result<std::string> DriveAdmin::on(const api::GetDrives& request) const {
+Result<schema::DriveList> DriveAdmin::on(const api::GetDrives& request) const {
   if (data.drives == nullptr) return no_drives();
   return list_drives(*this, request.count_files);
 }
 
-Result<std::string> DriveAdmin::on(const api::ChangeDrive& request) const {
+Result<schema::DriveList> DriveAdmin::on(const api::ChangeDrive& request) const {
   using Task = api::ChangeDrive::Task;
   if (data.drives == nullptr) return no_drives();
   std::vector<std::string> cost;

@@ -93,7 +93,7 @@ Latencies History::gather_latencies(const std::vector<NodeId>& peers,
   return out;
 }
 
-std::string History::on(const api::GetHistory& /*request*/) const {
+schema::History History::on(const api::GetHistory& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), GetTraffic{},
                                        after(parts_.runtime.clock(), kTrafficTimeout));
   answers.emplace(parts_.nodes.self(), own_);
@@ -122,7 +122,7 @@ std::string History::on(const api::GetHistory& /*request*/) const {
          .mean_latency_ms = static_cast<double>(sum[TrafficSample::kMicroseconds]) / 1e3 / requests,
          .p99_latency_ms = percentile_ms(latencies.by_step[step], 0.99)});
   }
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

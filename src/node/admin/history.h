@@ -42,7 +42,7 @@ class History {
   // Takes samples until `stop`.
   void run(Cancellation& stop);
   // The sums over all nodes that answer. Yields.
-  std::string on(const api::GetHistory& request) const;
+  schema::History on(const api::GetHistory& request) const;
 
  private:
   using Figures = TrafficSample::Figures;

@@ -11,10 +11,11 @@ constexpr Duration kDescribeTimeout = 2s;
 
 NodeDetails::NodeDetails(const Parts& parts)
     : parts_(parts), started_(parts.runtime.clock().now()) {
-  parts.nodes.serve<DescribeNode>([this](const DescribeNode&) { return describe(); });
+  parts.nodes.serve<DescribeNode>(
+      [this](const DescribeNode&) { return schema::text_of(describe()); });
 }
 
-std::string NodeDetails::describe() const {
+schema::NodeDescription NodeDetails::describe() const {
   schema::NodeDescription out{parts_.config.id.value(), std::string(parts_.hooks.version),
                               std::string(parts_.data.kv->engine())};
   if (parts_.hooks.process_usage) {
@@ -29,17 +30,17 @@ std::string NodeDetails::describe() const {
     for (const drives::DrivePtr& drive : parts_.data.drives->all())
       out.drives.push_back(describe_drive(parts_, parts_.replicas.space(), *drive));
   }
-  return schema::text_of(out);
+  return out;
 }
 
-Result<std::string> NodeDetails::on(const api::GetNode& request) const {
+Result<schema::NodeDescription> NodeDetails::on(const api::GetNode& request) const {
   const NodeId node(request.node);
   if (node == parts_.config.id) return describe();
   if (!parts_.nodes.is_peer(node))
     return Status(Code::kNotFound, "this cluster has no node " + node.to_string());
   const Instant deadline = after(parts_.runtime.clock(), kDescribeTimeout);
   auto answer = parts_.nodes.call(node, DescribeNode{}, deadline);
-  if (answer.ok()) return answer;
+  if (answer.ok()) return schema::parse<schema::NodeDescription>(*answer);
   const std::string name = "node " + node.to_string();
   if (answer.is(Code::kUnsupported))
     return Status(Code::kUnsupported, name + " runs an earlier release: upgrade it to see this");

@@ -26,10 +26,10 @@ class NodeDetails {
   };
   explicit NodeDetails(const Parts& parts);
 
-  Result<std::string> on(const api::GetNode& request) const;
+  Result<schema::NodeDescription> on(const api::GetNode& request) const;
 
  private:
-  std::string describe() const;
+  schema::NodeDescription describe() const;
 
   const Parts parts_;
   const Instant started_;

@@ -117,7 +117,7 @@ void RecentEvents::compare_registry(WallTime now) {
     record({now, "changed", "notice", subject + " was removed"});
 }
 
-std::string RecentEvents::on(const api::GetEvents& /*request*/) const {
+schema::EventList RecentEvents::on(const api::GetEvents& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.peers(), ListEvents{},
                                        after(parts_.runtime.clock(), kEventsTimeout));
   answers.emplace(parts_.nodes.self(), own_);
@@ -131,7 +131,7 @@ std::string RecentEvents::on(const api::GetEvents& /*request*/) const {
       out.events.push_back({event.time, event.kind, event.severity, event.text, {node}});
   }
   out.events = merged_events(std::move(out.events));
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

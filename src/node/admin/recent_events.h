@@ -42,7 +42,7 @@ class RecentEvents {
   // Compares the node's state with the last one, unless that is recent. Does not yield.
   void look();
   // The events of all nodes that answer. Yields.
-  std::string on(const api::GetEvents& request) const;
+  schema::EventList on(const api::GetEvents& request) const;
 
  private:
   struct OpenCondition {

@@ -22,12 +22,12 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
 
 }  // namespace
 
-Result<std::string> RecoveryAdmin::on(const api::AcceptLoss& request) const {
+Result<schema::AcceptedLoss> RecoveryAdmin::on(const api::AcceptLoss& request) const {
   DRUMLIN_ASSIGN(const std::string loss, recovery.accept_loss(request.shard, request.dry_run));
-  return schema::text_of(schema::AcceptedLoss{!request.dry_run, loss});
+  return schema::AcceptedLoss{!request.dry_run, loss};
 }
 
-Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
+Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
   std::string coded_loss;
   if (registry.get().coding.changes != 0) {
@@ -44,16 +44,16 @@ Result<std::string> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
                  replacement.replace(lost, request.accept_loss, request.dry_run));
   if (replaced.loss.empty()) replaced.loss = coded_loss;
   const uint64_t unreadable = total_unreadable(reports.survey(), replaced.unreadable);
-  return schema::text_of(schema::Replacement{replaced.shards, replaced.one_copy, replaced.no_copy,
-                                             replaced.restarted, unreadable, replaced.loss});
+  return schema::Replacement{replaced.shards,    replaced.one_copy, replaced.no_copy,
+                             replaced.restarted, unreadable,        replaced.loss};
 }
 
-Result<std::string> RecoveryAdmin::on(const api::GetCopies& /*request*/) const {
+Result<schema::Copies> RecoveryAdmin::on(const api::GetCopies& /*request*/) const {
   const CopyCounts copies = replacement.copies();
   schema::Copies out{registry.get().copies(), copies.incomplete};
   for (const auto& [whole, count] : copies.shards)
     out.shards[std::to_string(whole)] = count;
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

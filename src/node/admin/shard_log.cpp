@@ -87,7 +87,7 @@ ShardLogs::ShardLogs(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<ReadShardLog>(std::bind_front(answer_shard_log, parts));
 }
 
-Result<std::string> ShardLogs::on(const api::GetShardLog& request) const {
+Result<schema::ShardLog> ShardLogs::on(const api::GetShardLog& request) const {
   const auto [shard, limit] = request;
   const auto& shards = parts_.registry.get().shards;
   if (shard >= shards.size())
@@ -105,7 +105,7 @@ Result<std::string> ShardLogs::on(const api::GetShardLog& request) const {
   for (const NodeId node : holders)
     out.replicas.push_back(states.contains(node) ? states[node].replica
                                                  : schema::Replica{node.value(), "down"});
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

@@ -29,7 +29,7 @@ class ShardLogs {
   };
   explicit ShardLogs(const Parts& parts);
 
-  Result<std::string> on(const api::GetShardLog& request) const;
+  Result<schema::ShardLog> on(const api::GetShardLog& request) const;
 
  private:
   const Parts parts_;

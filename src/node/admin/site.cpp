@@ -2,11 +2,11 @@
 
 namespace drumlin::node {
 
-Result<std::string> SiteAdmin::on(const api::GetSite& /*request*/) const {
+Result<schema::Site> SiteAdmin::on(const api::GetSite& /*request*/) const {
   return site.status();
 }
 
-Result<std::string> SiteAdmin::on(const api::FollowSite& request) const {
+Result<schema::Site> SiteAdmin::on(const api::FollowSite& request) const {
   site::Follow follow{request.primary, request.own};
   if (request.max_lag_ms) follow.max_lag = std::chrono::milliseconds(*request.max_lag_ms);
   follow.bytes_per_s = request.bytes_per_s;
@@ -15,7 +15,7 @@ Result<std::string> SiteAdmin::on(const api::FollowSite& request) const {
   return site.follow(follow);
 }
 
-Result<std::string> SiteAdmin::on(const api::ChangeSite& request) const {
+Result<schema::Site> SiteAdmin::on(const api::ChangeSite& request) const {
   switch (request.task) {
     case api::ChangeSite::Task::kSwitch:
       return site.switch_roles();
@@ -29,11 +29,11 @@ Result<std::string> SiteAdmin::on(const api::ChangeSite& request) const {
   DRUMLIN_UNREACHABLE("task");
 }
 
-Result<std::string> SiteAdmin::on(const api::ListLostChanges& request) const {
+Result<schema::LostChanges> SiteAdmin::on(const api::ListLostChanges& request) const {
   return site.lost(request.after, request.limit);
 }
 
-Result<std::string> SiteAdmin::on(const api::AnswerOtherSite& request) const {
+Result<api::AnswerOtherSite::Answer> SiteAdmin::on(const api::AnswerOtherSite& request) const {
   return site.answer_peer(request.request);
 }
 

@@ -26,7 +26,7 @@ SlowRequestList SlowRequests::own() const {
       });
 }
 
-std::string SlowRequests::on(const api::GetSlowRequests& /*request*/) const {
+schema::SlowRequests SlowRequests::on(const api::GetSlowRequests& /*request*/) const {
   auto answers = parts_.nodes.call_all(parts_.nodes.connected_peers(), ListSlowRequests{},
                                        after(parts_.runtime.clock(), kSlowRequestsTimeout));
   answers.emplace(parts_.nodes.self(), own());
@@ -43,7 +43,7 @@ std::string SlowRequests::on(const api::GetSlowRequests& /*request*/) const {
     if (auto read = schema::parse<schema::SlowRequest>(each.json); read.ok())
       out.requests.push_back(std::move(*read));
   }
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

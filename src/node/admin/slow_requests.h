@@ -34,7 +34,7 @@ class SlowRequests {
   explicit SlowRequests(const Parts& parts);
 
   // The latest of all nodes that answer. Yields.
-  std::string on(const api::GetSlowRequests& request) const;
+  schema::SlowRequests on(const api::GetSlowRequests& request) const;
 
  private:
   SlowRequestList own() const;

@@ -83,7 +83,7 @@ void add_health(const health::Conditions& conditions, schema::NodeStatus& out) {
 
 }  // namespace
 
-std::string StatusPage::on(const api::GetStatus& /*request*/) const {
+schema::NodeStatus StatusPage::on(const api::GetStatus& /*request*/) const {
   const auto& cluster = identity.cluster_id;
   schema::NodeStatus out{
       .node = config.id.value(),
@@ -109,7 +109,7 @@ std::string StatusPage::on(const api::GetStatus& /*request*/) const {
   add_capacity(*this, out);
   if (const shard::SiteView& view = monitor.site(); !view.record.key.empty())
     out.site = site::describe(view, replicas.cluster_time(runtime.clock()));
-  return schema::text_of(out);
+  return out;
 }
 
 }  // namespace drumlin::node

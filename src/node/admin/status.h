@@ -10,7 +10,7 @@ namespace drumlin::node {
 
 struct StatusPage : LocalNode {
   // Does not yield.
-  std::string on(const api::GetStatus& request) const;
+  schema::NodeStatus on(const api::GetStatus& request) const;
 
   const std::string& version;
   const DataDirectory& data;

@@ -13,9 +13,9 @@ Status no_segments(const Config& config) {
 
 }  // namespace
 
-Result<std::string> StorageAdmin::on(const api::GetVerified& /*request*/) const {
+Result<schema::Verification> StorageAdmin::on(const api::GetVerified& /*request*/) const {
   const replica::Verifier::Report report = replicas.verifier().report();
-  return schema::text_of(schema::Verification{
+  return schema::Verification{
       .boot = identity.boot,
       .running = report.running,
       .deep = report.task.deep,
@@ -41,25 +41,25 @@ Result<std::string> StorageAdmin::on(const api::GetVerified& /*request*/) const 
       .unchecked = report.unchecked,
       .damaged_objects = report.unrepairable,
       .missing_files = report.files.lost.first,
-      .unreadable_files = report.files.unreadable.first});
+      .unreadable_files = report.files.unreadable.first};
 }
 
-Result<std::string> StorageAdmin::on(const api::GetSegments& /*request*/) const {
+Result<schema::SegmentReport> StorageAdmin::on(const api::GetSegments& /*request*/) const {
   if (storage.segments == nullptr) return no_segments(config);
   const bodies::SegmentValues::Report report = storage.segments->report();
   schema::SegmentReport out{identity.boot,      report.counts, report.compacting,
                             report.moved_bytes, report.failed, report.passed_over};
   for (const auto& segment : report.segments)
     out.segments.push_back({segment.name, segment.bytes, segment.live_bytes, segment.going});
-  return schema::text_of(out);
+  return out;
 }
 
-Result<std::string> StorageAdmin::on(const api::Verify& request) const {
+Result<schema::Verification> StorageAdmin::on(const api::Verify& request) const {
   DRUMLIN_TRY(replicas.verifier().begin({request.deep, request.repair}));
   return on(api::GetVerified{});
 }
 
-Result<std::string> StorageAdmin::on(const api::CompactSegments& request) const {
+Result<schema::SegmentReport> StorageAdmin::on(const api::CompactSegments& request) const {
   if (storage.segments == nullptr) return no_segments(config);
   if (!replicas.has_room_to_tidy()) {
     return Status(Code::kNoSpace, "the disk is too full for a compaction");
@@ -76,7 +76,7 @@ Result<std::string> StorageAdmin::on(const api::CompactSegments& request) const 
 }
 
 // Reads the bucket rows of all shards on this node, but no objects.
-Result<std::string> StorageAdmin::on(const api::GetMigrations& /*request*/) const {
+Result<schema::Migrations> StorageAdmin::on(const api::GetMigrations& /*request*/) const {
   std::vector<std::pair<shard::Keys, uint32_t>> shards;  // with their levels
   size_t below = 0;
   for (const replica::ShardStatus& shard : replicas.status()) {
@@ -95,8 +95,8 @@ Result<std::string> StorageAdmin::on(const api::GetMigrations& /*request*/) cons
     }
   });
   DRUMLIN_TRY(read);
-  return schema::text_of(schema::Migrations{config.feature_level, shards.size(), below, buckets,
-                                            replicas.chunk_upkeep().bodies_in_rows()});
+  return schema::Migrations{config.feature_level, shards.size(), below, buckets,
+                            replicas.chunk_upkeep().bodies_in_rows()};
 }
 
 }  // namespace drumlin::node

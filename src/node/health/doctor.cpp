@@ -74,8 +74,8 @@ NodeView Doctor::own_view(const GetView& request) const {
     }
   }
   if (request.details)
-    out.details =
-        details_json(parts_.config, parts_.status.on(api::GetStatus{}), parts_.recent_log.lines());
+    out.details = details_json(parts_.config, schema::text_of(parts_.status.on(api::GetStatus{})),
+                               parts_.recent_log.lines());
   return out;
 }
 
@@ -137,17 +137,17 @@ const NodeViews& Doctor::gather_for_probe() {
   return probed_;
 }
 
-Result<std::string> Doctor::on(const api::GetReady& request) {
+Result<std::monostate> Doctor::on(const api::GetReady& request) {
   using Probe = api::GetReady::Probe;
   const std::string why_not = request.probe == Probe::kCanStop ? why_not_stop()
                               : request.probe == Probe::kCaughtUp
                                   ? why_not_caught_up()
                                   : why_not_ready(parts_.monitor.conditions());
   if (!why_not.empty()) return Status(Code::kUnavailable, why_not);
-  return std::string();
+  return std::monostate();
 }
 
-Result<std::string> Doctor::on(const api::GetHealth& request) {
+Result<schema::Health> Doctor::on(const api::GetHealth& request) {
   const bool details = request.bundle;
   const NodeViews views = gather({NodeId(), details});
   Conditions conditions = cluster_conditions(parts_.registry.get(), views);
@@ -165,17 +165,17 @@ Result<std::string> Doctor::on(const api::GetHealth& request) {
   }
   if (const shard::SiteView& view = parts_.monitor.site(); !view.record.key.empty())
     out.site = site::describe(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
-  return schema::text_of(out);
+  return out;
 }
 
-Result<std::string> Doctor::on(const api::CanStop& request) {
+Result<schema::StopVerdict> Doctor::on(const api::CanStop& request) {
   const NodeId node = request.node == 0 ? parts_.config.id : NodeId(request.node);
   if (!parts_.registry.get().nodes.contains(node))
     return Status(Code::kNotFound, "this cluster has no node " + node.to_string());
   const NodeViews views = gather({node, false});
   const StopVerdict verdict = judge_stop(parts_.registry.get(), views, node);
-  return schema::text_of(schema::StopVerdict{node.value(), verdict.obstacles.empty(),
-                                             verdict.obstacles, verdict.waiting_helps});
+  return schema::StopVerdict{node.value(), verdict.obstacles.empty(), verdict.obstacles,
+                             verdict.waiting_helps};
 }
 
 std::string Doctor::why_not_stop() {

@@ -23,9 +23,9 @@ class Doctor {
   };
   explicit Doctor(const Parts& parts);
 
-  Result<std::string> on(const api::GetReady& request);
-  Result<std::string> on(const api::GetHealth& request);
-  Result<std::string> on(const api::CanStop& request);
+  Result<std::monostate> on(const api::GetReady& request);
+  Result<schema::Health> on(const api::GetHealth& request);
+  Result<schema::StopVerdict> on(const api::CanStop& request);
 
  private:
   // Empty: this node can stop; it is ready and has caught up.

@@ -8,6 +8,7 @@
 #include "api/handler.h"
 #include "auth/basic.h"
 #include "http/client.h"
+#include "tests/api/default_answers.h"
 #include "tests/support/world.h"
 
 namespace drumlin::api {
@@ -57,8 +58,7 @@ class FakeBuckets : public store::Store {
 
 struct BucketsApiTest : ::testing::Test {
   BucketsApiTest()
-      : handler(world, world.observer(), buckets, {kAdmin},
-                [](const NodeRequest& /*request*/) { return std::string("{}\n"); }),
+      : handler(world, world.observer(), buckets, {kAdmin}, answer_with_defaults),
         server(
             world, world.observer(), *world.listen(kListener), http::Limits{},
             [this](http::Exchange& exchange) { handler.handle(exchange); }, Handler::error) {

@@ -9,6 +9,7 @@
 #include "api/handler.h"
 #include "auth/basic.h"
 #include "http/client.h"
+#include "tests/api/default_answers.h"
 #include "tests/support/world.h"
 
 namespace drumlin::api {
@@ -128,8 +129,7 @@ class FakeUsers : public store::Store {
 
 struct UsersApiTest : ::testing::Test {
   UsersApiTest()
-      : handler(world, world.observer(), users, {kRoot},
-                [](const NodeRequest& /*request*/) { return std::string("{}\n"); }),
+      : handler(world, world.observer(), users, {kRoot}, answer_with_defaults),
         server(
             world, world.observer(), *world.listen(kServer), http::Limits{},
             [this](http::Exchange& exchange) { handler.handle(exchange); }, Handler::error) {
