@@ -251,7 +251,7 @@ Result<bool> share_bucket(Context& c, const shard::Remote& tier, const shard::Re
   const std::string name = name_for_trial(c, tier);
   DRUMLIN_TRY(send(tier, "PUT", name));
   const Status found = send(copies, "HEAD", name);
-  DRUMLIN_TRY(delete_object(*Entry::of(c, tier, 1), name));
+  DRUMLIN_TRY(delete_object(*Entry::of(c, tier, 1), TierDeletion::of_trial(name)));
   if (!found.is(Code::kNotFound)) DRUMLIN_TRY(found);
   return found.ok();
 }

@@ -178,10 +178,10 @@ Status Replacement::restart_shards(const std::vector<NodeId>& nodes, bool accept
   DRUMLIN_ASSIGN(const ShardRecovery::Plan plan, weigh(survey, now));
   out.restarted = now.restarted;
   if (plan.restarts.empty()) return {};
-  if (!now.loss.empty() && !accept_loss)
-    return {Code::kUnavailable, "some have lost their majority meanwhile"};
+  DRUMLIN_ASSIGN(const auto approved,
+                 ShardRecovery::approve(plan, !now.loss.empty() && !accept_loss));
   out = std::move(now);
-  return parts_.recovery.carry_out(plan);
+  return parts_.recovery.carry_out(approved);
 }
 
 Result<Replaced> Replacement::replace(const std::vector<NodeId>& nodes, bool accept_loss,

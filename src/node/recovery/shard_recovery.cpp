@@ -343,11 +343,21 @@ Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remain
   return ask(restart.host, {Step::kRestart, restart.shard, shard::encode(order)}).status();
 }
 
-Status ShardRecovery::carry_out(const Plan& plan) {
+Result<ShardRecovery::Approved> ShardRecovery::approve(Plan plan, bool costs_too_much) {
+  if (plan.restarts.empty()) return Approved(std::move(plan));
+  if (costs_too_much) return Status(Code::kUnavailable, "some have lost their majority meanwhile");
+  if (plan.has_absent)
+    return Status(Code::kUnavailable, "a node that was not asked may have the newest log");
+  // Such a node could still form a majority with a lost disk that returns.
+  if (!plan.fenced)
+    return Status(Code::kUnavailable, "a node has not confirmed that it refuses them");
+  return Approved(std::move(plan));
+}
+
+Status ShardRecovery::carry_out(const Approved& approved) {
+  const Plan& plan = approved.plan();
   const std::vector<ShardRestart>& restarts = plan.restarts;
   if (restarts.empty()) return {};
-  DRUMLIN_CHECK(!plan.has_absent);  // a node that was not asked may have the newest log
-  if (!plan.fenced) return {Code::kUnavailable, "a node has not confirmed that it refuses them"};
   DRUMLIN_TRY(first_failure(results_of(
       parts_.runtime, "apply log", restarts.size(), kRecoveryStepsAtOnce,
       [this, restarts](size_t i) {
@@ -430,7 +440,10 @@ Result<std::string> ShardRecovery::restart_without_copy(uint32_t number, bool dr
 Result<std::string> ShardRecovery::restart_with_loss(uint32_t number, const Plan& planned,
                                                      bool dry_run) {
   DRUMLIN_ASSIGN(const std::string cost, cost_of(planned));
-  if (!dry_run) DRUMLIN_TRY(carry_out(planned));
+  if (!dry_run) {
+    DRUMLIN_ASSIGN(const Approved approved, approve(planned, /*costs_too_much=*/false));
+    DRUMLIN_TRY(carry_out(approved));
+  }
   return fmt::format("Shard {} has lost its majority. Going on loses:\n{}", number, cost);
 }
 

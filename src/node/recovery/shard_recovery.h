@@ -3,7 +3,8 @@
 //
 //   1. (the disks of the lost nodes are retired: replacement.h. No former majority can act again)
 //   2. plan()       all remaining nodes say what they have; placement/restarts.h decides
-//   3. carry_out()  each host applies its whole log;
+//   3. approve()    no node may have a newer log, or still accept the lost disks
+//   4. carry_out()  each host applies its whole log;
 //                   if shard 0 is lost, the newest catalogue is reconciled with the partitions;
 //                   the registry gets the new targets;
 //                   each host restarts its shards (shard/recovery/restart.h), shard 0 first
@@ -96,8 +97,7 @@ class ShardRecovery {
   // Changes nothing. kUnavailable: a node that is not `lost` does not answer. kUnsupported: one
   // does not serve the feature level. kFailedPrecondition: as placement::plan_restart().
   // Nodes without a disk count as lost too. The `absent` ones are not asked, and count as intact
-  // voters without a state in the shards that they hold, so no restart of such a plan may be
-  // carried out.
+  // voters without a state in the shards that they hold.
   Result<Plan> plan(placement::Nodes lost, const placement::Nodes& absent = {});
   // What the plan gives up, in lines for people. Changes nothing. Without `restarts` the shards
   // are to wait for new disks instead, and their catalogue is not reconciled.
@@ -106,8 +106,21 @@ class ShardRecovery {
   Result<std::string> cost_of_copies(const Plan& plan);
   // As unreadable_bodies(), from the best copies, so it needs no leaders. Changes nothing.
   Result<std::vector<uint64_t>> count_unreadable(const Plan& plan);
+
+  // The proof that a plan may be carried out.
+  class Approved {
+   public:
+    const Plan& plan() const { return plan_; }
+
+   private:
+    friend ShardRecovery;
+    explicit Approved(Plan plan) : plan_(std::move(plan)) {}
+    Plan plan_;
+  };
+  // Pure. `costs_too_much`: it loses writes, and the operator has not accepted that. kUnavailable.
   // REQUIRES: the disks of the lost nodes were retired before the plan was made.
-  Status carry_out(const Plan& plan);
+  static Result<Approved> approve(Plan plan, bool costs_too_much);
+  Status carry_out(const Approved& approved);
 
   // `drumlin admin recover`: lets the shard go on without what this node's replica has lost, or
   // without voters that have left the cluster, or gives up a copy that is set aside. Returns what

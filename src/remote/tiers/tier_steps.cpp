@@ -194,7 +194,8 @@ Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, co
 
 // The answer decides, since versioning may have been enabled after the tier was tried. The plain
 // deletion also ends an object that a listing does not show yet.
-Status delete_object(const Entry& tier, const std::string& name, std::string* code) {
+Status delete_object(const Entry& tier, const TierDeletion& proof, std::string* code) {
+  const std::string& name = proof.name();
   S3Server& server = *tier.server;
   const auto deleted = server.client().send(server.request("DELETE", name), code);
   const auto versions = tier.record.abilities.versions;
@@ -217,15 +218,13 @@ Status delete_object(const Entry& tier, const std::string& name, std::string* co
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired) {
   const EntryPtr tier = c.directory.tier_of(retired.object);
   if (!tier) return no_such_tier();
-  if (tier->record.paused) return false;
-  // A tier's id follows from its bucket and prefix, so this deletes nothing outside of them.
-  DRUMLIN_CHECK(
-      tier->record.id == retired.object.id && retired.object.name.starts_with(tier->record.prefix),
-      retired.object.name);
+  const Result<TierDeletion> proof = TierDeletion::of_retired(tier->record, retired);
+  if (proof.is(Code::kFailedPrecondition)) return false;
+  DRUMLIN_TRY(proof.status());
   std::string code;
   Status deleted =
-      retired.unfinished ? tier->server->abort_uploads(retired.object.name, &code) : Status();
-  if (deleted.ok()) deleted = delete_object(*tier, retired.object.name, &code);
+      retired.unfinished ? tier->server->abort_uploads(proof->name(), &code) : Status();
+  if (deleted.ok()) deleted = delete_object(*tier, *proof, &code);
   // The operator may delete the bucket of a tier that was removed.
   const bool is_gone = code == "NoSuchKey" || (code == "NoSuchBucket" && tier->record.removed);
   if (!is_gone) DRUMLIN_TRY(deleted);

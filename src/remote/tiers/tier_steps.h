@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "remote/context.h"
+#include "remote/tiers/tier_deletion.h"
 
 namespace drumlin::remote {
 
@@ -20,7 +21,7 @@ Status check_present(S3Server& server, const shard::Relocation& row);
 Status check_stored(Context& c, uint32_t shard, const shard::Relocation& row, const Entry& tier);
 
 // Deletes an object with all its versions. `code` is as for transfer::Client::send().
-Status delete_object(const Entry& tier, const std::string& name, std::string* code = nullptr);
+Status delete_object(const Entry& tier, const TierDeletion& proof, std::string* code = nullptr);
 // Deletes the object, and its uploads. False: its tier is paused.
 Result<bool> delete_retired(Context& c, const shard::RetiredObject& retired);
 // Gives a body that its tier has lost a local copy, which the mover then uploads again. kNotFound:
