@@ -41,7 +41,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       leftovers_(services, groups_, space_, health_),
       gate_(services, chunks_, repair_),
       upkeep_(services, groups_, space_, leftovers_, chunks_, repair_, gate_),
-      proof_(services, groups_, chunks_, repair_, upkeep_),
+      proof_(services, groups_, chunks_, repair_),
       collector_(services, groups_, upkeep_, chunks_, proof_),
       eviction_(services, static_cast<Loop&>(*this), groups_, repair_, proof_, collector_),
       scrub_(services, groups_, repair_),
@@ -120,8 +120,8 @@ void ReplicaSet::start_files() {
                       id.is_copy() ? repair_.copy_damaged(id.shard, id.body)
                                    : coder_->fragment_damaged(id.shard);
                     }});
-  upkeep_.set_fragment_checks({std::bind_front(&Coder::ask_holders, coder_.get()),
-                               std::bind_front(&Coder::fragments_suffice, coder_.get())});
+  proof_.fragments() = {std::bind_front(&Coder::ask_holders, coder_.get()),
+                        std::bind_front(&Coder::fragments_suffice, coder_.get())};
   coder_->start();
   services_.runtime.spawn("record the time", [this] { time_recorder_.run(stopping_); });
   verifier_.use_coder(*coder_);

@@ -13,7 +13,6 @@ namespace {
 
 constexpr Duration kUpkeepPause = 60s;
 constexpr Duration kMovePause = 1s;
-constexpr Duration kCodedCopiesPause = 500ms;
 constexpr Duration kRemovalRetryDelay = 10s;  // before a failed removal is retried
 // Each round of removals flushes the kv, so the rounds per `reader_patience` are limited.
 constexpr int kRemovalRounds = 12;
@@ -70,9 +69,7 @@ void ChunkUpkeep::coded(uint32_t shard, const std::vector<uint64_t>& bodies) {
     chunks_.forget(shard, body);
     repair_.missing().remove(shard, body);
   }
-  CodedCopies& waiting = coded_copies_[shard];
-  waiting.due = {};
-  waiting.bodies.insert(bodies.begin(), bodies.end());
+  on_coded_(shard, bodies);
 }
 
 void ChunkUpkeep::drives_changed() {
@@ -112,43 +109,14 @@ void ChunkUpkeep::move_to_files(Cancellation& stop) {
   }
 }
 
-void ChunkUpkeep::release_coded_copies(const Cancellation& stop) {
-  const Clock& clock = services_.runtime.clock();
-  std::vector<uint32_t> due;
-  for (const auto& [shard, copies] : coded_copies_) {
-    if (copies.due <= clock.now()) due.push_back(shard);
+void ChunkUpkeep::remove_coded(const std::vector<drives::DeletionProof>& proofs, Duration delay) {
+  if (proofs.empty()) return;
+  PendingRemoval removal{{}, proofs.front().file().shard, {}};
+  for (const drives::DeletionProof& proof : proofs) {
+    removal.bodies.push_back(proof.file().body);
+    removal.of_holders.emplace(proof.file().body, proof);
   }
-  for (const uint32_t shard : due) {
-    auto copies = coded_copies_.extract(shard);
-    if (copies.empty() || stop.cancelled()) continue;
-    // The newest first. After one failure the others could each wait for the same silent holder.
-    std::set<uint64_t>& bodies = copies.mapped().bodies;
-    const auto release = [&](const auto& ask, Duration delay) {
-      PendingRemoval out{{}, shard, {}};
-      for (; !bodies.empty() && !stop.cancelled(); bodies.erase(*bodies.rbegin())) {
-        const auto proof = decide(file_of_copy(shard, *bodies.rbegin()), ask(*bodies.rbegin()),
-                                  drives::Quorum::kAll)
-                               .proof;
-        if (!proof) break;
-        out.bodies.push_back(*bodies.rbegin());
-        out.of_holders.emplace(*bodies.rbegin(), *proof);
-      }
-      if (!out.bodies.empty()) schedule_removal(std::move(out), delay);
-    };
-    // These copies need not wait for their readers, who go on with the fragments.
-    release([&](uint64_t body) { return fragments_.ask_holders(shard, body); }, Duration());
-    if (bodies.empty()) continue;
-    services_.runtime.probe("chunks.coded_body_incomplete");
-    const Result<bool> suffice = fragments_suffice(shard);
-    const std::vector leader{suffice.ok() && *suffice ? drives::Testimony::kStored
-                                                      : drives::Testimony::kUnknown};
-    release([&](uint64_t /*body*/) { return leader; }, chunks_.readers().delay(shard));
-    if (bodies.empty()) continue;
-    CodedCopies& kept = coded_copies_[shard];  // more may have come during the check
-    if (kept.bodies.empty())
-      kept.due = after(clock, suffice.ok() ? kRemovalRetryDelay : kMovePause);
-    kept.bodies.merge(bodies);
-  }
+  schedule_removal(std::move(removal), delay);
 }
 
 void ChunkUpkeep::reconcile_postponed() {
@@ -187,13 +155,8 @@ void ChunkUpkeep::run(Cancellation& stop) {
     schedule_reconcile(shard, /*unknown=*/true);
     if (services_.options.log_may_be_short) lost_ends_[shard] = LogIndex(0);
   }
-  if (services_.files != nullptr) {
+  if (services_.files != nullptr)
     services_.runtime.spawn("move to files", [this, &stop] { move_to_files(stop); });
-    services_.runtime.spawn("coded copies", [this, &stop] {
-      while (services_.runtime.sleep_for(kCodedCopiesPause, &stop).ok())
-        release_coded_copies(stop);
-    });
-  }
   Instant next_round{};
   while (!stop.cancelled()) {
     if (to_reconcile_.empty()) {

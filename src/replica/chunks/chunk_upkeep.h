@@ -43,18 +43,11 @@ class ChunkUpkeep final : public ChunkTracker {
   // Reconciles all shards, because files may have been lost or have returned. Does not yield.
   void drives_changed();
 
-  // The copy of a coded body is deleted only if one of these holds, as it may be all that is left:
-  // its entry may be applied late, or its drive may have been away. Both yield.
-  struct FragmentChecks {
-    // What each holder says of its fragment of the body.
-    std::function<std::vector<drives::Testimony>(uint32_t shard, uint64_t body)> ask_holders;
-    // Whether all coded bodies of the shard can be read. It takes much longer.
-    std::function<Result<bool>(uint32_t shard)> all_readable;
-  };
-  void set_fragment_checks(FragmentChecks checks) { fragments_ = std::move(checks); }
-  Result<bool> fragments_suffice(uint32_t shard) const {
-    return fragments_.all_readable ? fragments_.all_readable(shard) : false;
-  }
+  // The copy of a coded body may be all that is left of it, so the collector judges it. It is told
+  // through `listener`, which must not yield, and returns the proofs for copies of one shard.
+  using CodedListener = std::function<void(uint32_t shard, const std::vector<uint64_t>& bodies)>;
+  void on_coded(CodedListener listener) { on_coded_ = std::move(listener); }
+  void remove_coded(const std::vector<drives::DeletionProof>& proofs, Duration delay);
 
   // ChunkTracker
   void used(uint32_t shard, const shard::LargeBody& body, bool check) override;
@@ -78,12 +71,7 @@ class ChunkUpkeep final : public ChunkTracker {
     bool waits_for_readers = false;
     std::map<uint64_t, drives::DeletionProof> of_holders = {};  // for the coded ones
   };
-  struct CodedCopies {
-    Instant due;
-    std::set<uint64_t> bodies;
-  };
   void schedule_removal(PendingRemoval removal, Duration delay);
-  void release_coded_copies(const Cancellation& stop);
   void schedule_reconcile(uint32_t shard, bool unknown = false);
   void check_lost_ends();
   void make_states_durable(const std::vector<PendingRemoval>& due);
@@ -109,8 +97,7 @@ class ChunkUpkeep final : public ChunkTracker {
   std::map<uint32_t, std::vector<uint64_t>> in_rows_;  // by shard, as Census::in_rows
   std::set<uint32_t> without_files_;  // shards whose new bodies became rows at their last census
   std::map<uint32_t, Instant> move_again_;  // shards with a body that could not move to a file
-  std::map<uint32_t, CodedCopies> coded_copies_;  // by shard; they wait for the check
-  FragmentChecks fragments_;                      // empty without Services::files
+  CodedListener on_coded_;
   WaitQueue wanted_;
 };
 

@@ -15,6 +15,7 @@ using drives::Testimony;
 using shard::Verdict;
 
 constexpr Duration kCollectorTick = 250ms;
+constexpr Duration kIncompleteBodyPause = 10s;
 constexpr Duration kJudgeTimeout = 5s;
 constexpr Duration kAskAgainAfter = 2s;
 // Each question about strays makes all holders list their files, so the pauses between the
@@ -59,10 +60,17 @@ Collector::Collector(Services& services, const Groups& groups, ChunkUpkeep& upke
     : services_(services),
       groups_(groups),
       upkeep_(upkeep),
+      chunks_(chunks),
+      proof_(proof),
       strays_(services, groups, chunks, proof),
       listing_(services.runtime.scheduler(), services.runtime.clock()),
       removed_(services.observer.metrics.counter("drumlin_fragments_removed_total",
-                                                 "Fragments that were deleted as garbage")) {}
+                                                 "Fragments that were deleted as garbage")) {
+  upkeep.on_coded([this](uint32_t shard, const std::vector<uint64_t>& bodies) {
+    work_[shard].coded.insert_range(bodies);
+    work_[shard].coded_due = {};
+  });
+}
 
 void Collector::check(const CheckFragments& hint) {
   Work& work = work_[hint.shard];
@@ -122,6 +130,13 @@ size_t Collector::stray_slots() const {
 
 void Collector::run(Cancellation& stop) {
   Runtime& runtime = services_.runtime;
+  // In a fiber of its own, so that a silent holder does not delay the other files.
+  runtime.spawn("coded copies", [this, &runtime, &stop] {
+    while (services_.files != nullptr && runtime.sleep_for(2 * kCollectorTick, &stop).ok()) {
+      for (const auto& [shard, work] : work_)
+        collect_coded_copies(shard, stop);
+    }
+  });
   for (Instant idle_due{}; runtime.sleep_for(kCollectorTick, &stop).ok();) {
     if (services_.files != nullptr && runtime.clock().now() >= idle_due) {
       close_idle_files();
@@ -162,6 +177,34 @@ void Collector::collect_copies(uint32_t shard, Cancellation& stop) {
   if (work.copies_in_doubt != doubt) return;  // files may have appeared meanwhile
   work.copies_due = after(clock, std::max(kAskAgainAfter / 2, clock.now() - began));
   if (cleared) work.copies_in_doubt = 0;
+}
+
+void Collector::collect_coded_copies(uint32_t shard, const Cancellation& stop) {
+  Work& work = work_[shard];
+  if (work.coded.empty() || services_.runtime.clock().now() < work.coded_due) return;
+  std::set<uint64_t> bodies = std::exchange(work.coded, {});
+  // The newest first. After one failure the others could each wait for the same silent holder.
+  const auto release = [&](const auto& ask, Duration delay) {
+    std::vector<drives::DeletionProof> proofs;
+    for (; !bodies.empty() && !stop.cancelled(); bodies.erase(*bodies.rbegin())) {
+      const uint64_t body = *bodies.rbegin();
+      const auto proof = decide(file_of_copy(shard, body), ask(body), drives::Quorum::kAll).proof;
+      if (!proof) break;
+      proofs.push_back(*proof);
+    }
+    upkeep_.remove_coded(proofs, delay);
+  };
+  // These copies need not wait for their readers, who go on with the fragments.
+  release([&](uint64_t body) { return proof_.fragments().ask_holders(shard, body); }, Duration());
+  if (bodies.empty() || stop.cancelled()) return;
+  services_.runtime.probe("chunks.coded_body_incomplete");
+  const Result<bool> suffice = proof_.fragments().all_readable(shard);
+  const std::vector leader{suffice.ok() && *suffice ? Testimony::kStored : Testimony::kUnknown};
+  release([&](uint64_t /*body*/) { return leader; }, chunks_.readers().delay(shard));
+  // More may have come during the check, and those are due at once.
+  if (work.coded.empty() && !bodies.empty())
+    work.coded_due = after(services_.runtime.clock(), suffice.ok() ? kIncompleteBodyPause : 1s);
+  work.coded.merge(bodies);
 }
 
 void Collector::collect_fragments(uint32_t shard, Cancellation& stop) {

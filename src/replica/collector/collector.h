@@ -2,6 +2,8 @@
 // that drives/deletion.h names, and does what that decides.
 //
 //   a copy of a shard that has left   is deleted if its voters agree, or is sent to them (strays.h)
+//   a copy of a coded body            goes if all holders have their fragments, or if the leader
+//                                     can read all coded bodies of the shard
 //   a fragment that is garbage        goes if a majority of the voters say so, since one replica
 //                                     with a wrong state could otherwise destroy all fragments
 //   a fragment that is a stray        goes if the leader also finds all fragments of its body at
@@ -15,9 +17,11 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "drives/body_files.h"
+#include "replica/chunks/chunk_upkeep.h"
 #include "replica/coding/messages.h"
 #include "replica/copies/strays.h"
 #include "replica/services.h"
@@ -72,6 +76,8 @@ class Collector {
     bool judged = false;
     uint64_t copies_in_doubt = 0;  // as Doubt::number, for all stray copies; 0: there are none
     Instant copies_due{};
+    std::set<uint64_t> coded;  // bodies whose copies wait for a verdict
+    Instant coded_due{};
     std::map<drives::FileId, Doubt> files;
     uint64_t applied = 0;  // the highest of the hints
     size_t stray_slots = 0;
@@ -83,6 +89,7 @@ class Collector {
   };
   void close_idle_files();
   void collect_copies(uint32_t shard, Cancellation& stop);
+  void collect_coded_copies(uint32_t shard, const Cancellation& stop);
   void collect_fragments(uint32_t shard, Cancellation& stop);
   Status list(uint32_t shard);
   void judge_doubts(uint32_t shard, Cancellation& stop);
@@ -96,6 +103,8 @@ class Collector {
   Services& services_;
   const Groups& groups_;
   ChunkUpkeep& upkeep_;
+  Chunks& chunks_;
+  CopyProof& proof_;
   Strays strays_;
   std::map<uint32_t, Work> work_;  // never shrinks, so references outlast waits
   uint64_t doubts_ = 0;

@@ -42,7 +42,7 @@ drives::Testimony testimony_of(CopyState state, bool fragments_suffice) {
 }
 
 bool CopyProof::fragments_suffice(uint32_t shard) const {
-  const Result<bool> suffice = upkeep_.fragments_suffice(shard);
+  const Result<bool> suffice = fragments_.all_readable ? fragments_.all_readable(shard) : false;
   return suffice.ok() && *suffice;
 }
 

@@ -9,11 +9,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <vector>
 
-#include "replica/chunks/chunk_upkeep.h"
 #include "replica/chunks/chunks.h"
 #include "replica/group.h"
 #include "replica/repair/repair.h"
@@ -59,9 +59,17 @@ class CopyProof {
   static constexpr size_t kBodiesPerRequest = 128;
 
   // All arguments must outlive it.
-  CopyProof(Services& services, const Groups& groups, Chunks& chunks, const Repair& repair,
-            const ChunkUpkeep& upkeep)
-      : services_(services), groups_(groups), chunks_(chunks), repair_(repair), upkeep_(upkeep) {}
+  CopyProof(Services& services, const Groups& groups, Chunks& chunks, const Repair& repair)
+      : services_(services), groups_(groups), chunks_(chunks), repair_(repair) {}
+
+  // Both yield. They are empty without Services::files.
+  struct FragmentChecks {
+    // What each holder says of its fragment of the body.
+    std::function<std::vector<drives::Testimony>(uint32_t shard, uint64_t body)> ask_holders;
+    // Whether all coded bodies of the shard can be read. It takes much longer.
+    std::function<Result<bool>(uint32_t shard)> all_readable;
+  };
+  FragmentChecks& fragments() { return fragments_; }
 
   struct Members {
     NodeId leader;
@@ -88,7 +96,7 @@ class CopyProof {
   const Groups& groups_;
   Chunks& chunks_;
   const Repair& repair_;
-  const ChunkUpkeep& upkeep_;
+  FragmentChecks fragments_;
   const std::shared_ptr<const void> stopped_ = std::make_shared<char>();  // only its users count
 };
 
