@@ -1,6 +1,7 @@
 // host: what keeps reactors from waiting for a file system's journal.
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <string>
@@ -33,6 +34,20 @@ struct HostDescriptors : ::testing::Test {
   Fd root{::open(dir.path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   BlockingPosixDisk files{root.get()};
 };
+
+TEST_F(HostDescriptors, ALastingLackOfDescriptorsIsAnErrorAndCreatesNoFile) {
+  BlockingPosixDisk patient(root.get(), std::chrono::milliseconds(40));
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit none{0, before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  const Code created = patient.open("file", OpenMode::kCreateNew).code();
+  const Code synced = patient.sync_dir("").code();
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+  EXPECT_EQ(created, Code::kExhausted);
+  EXPECT_EQ(synced, Code::kExhausted);
+  EXPECT_TRUE(patient.open("file", OpenMode::kCreateNew).ok());
+}
 
 TEST_F(HostDescriptors, ReadsDoNotUpdateTheAccessTime) {
   for (const OpenMode mode : {OpenMode::kCreateNew, OpenMode::kRead}) {

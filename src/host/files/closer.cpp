@@ -24,6 +24,10 @@ Closer::Scope::Scope(Closer& closer) {
   closer_of_this_thread = &closer;
 }
 
+bool Closer::serves_this_thread() {
+  return closer_of_this_thread != nullptr;
+}
+
 Closer::Scope::~Scope() {
   closer_of_this_thread = nullptr;
 }

@@ -39,6 +39,8 @@ class Closer {
   // Closes `file` soon if it is deleted and this thread has a Scope, and otherwise at once. Not for
   // a descriptor that holds a lock.
   static void close(Fd file);
+  // Whether this thread has a Scope, as each reactor does. Such a thread must not wait.
+  static bool serves_this_thread();
 
  private:
   void add(Fd file);

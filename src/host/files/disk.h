@@ -12,7 +12,10 @@ namespace drumlin::host {
 class PosixDisk final : public Disk {
  public:
   PosixDisk(DataDir dir, Reactor& reactor, Pool& pool)
-      : dir_(std::move(dir)), blocking_(dir_.root.get()), reactor_(reactor), pool_(pool) {}
+      : dir_(std::move(dir)),
+        blocking_(dir_.root.get(), kDescriptorPatience),
+        reactor_(reactor),
+        pool_(pool) {}
   // As Pool::stop(), for the threads of all drives.
   void stop_drives();
 
@@ -28,6 +31,9 @@ class PosixDisk final : public Disk {
   std::string root() const override { return dir_.path; }
 
  private:
+  // A node halts if it cannot create a file of its log or its store.
+  static constexpr Duration kDescriptorPatience = std::chrono::seconds(10);
+
   DataDir dir_;
   BlockingPosixDisk blocking_;
   Reactor& reactor_;

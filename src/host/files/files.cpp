@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <climits>
+#include <thread>
 #include <utility>
 
 #include "host/error.h"
@@ -59,14 +60,6 @@ int open_flags(OpenMode mode) {
       return O_RDWR | O_CREAT | O_EXCL;
   }
   DRUMLIN_UNREACHABLE();
-}
-
-Result<Fd> open_directory(int root, std::string_view path) {
-  DRUMLIN_ASSIGN(const std::string name, checked(path));
-  Fd fd(retry_interrupted(
-      [&] { return ::openat(root, name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
-  if (!fd.valid()) return file_error("open", path, errno);
-  return fd;
 }
 
 // Of a sync: a full disk is no excuse for a second try, as it is for a write.
@@ -218,19 +211,35 @@ Status BlockingPosixFile::drop_cache() {
   return r == 0 ? Status() : error("drop the cache of", r);
 }
 
+// Linux takes the descriptor before it creates the file, so such a failure has had no effect.
+Result<Fd> BlockingPosixDisk::open_at(std::string_view path, int flags) {
+  constexpr Duration kPause = std::chrono::milliseconds(20);
+  DRUMLIN_ASSIGN(const std::string name, checked(path));
+  for (Duration waited{};; waited += kPause) {
+    Fd fd(
+        retry_interrupted([&] { return ::openat(root_, name.c_str(), flags | O_CLOEXEC, 0600); }));
+    if (fd.valid()) {
+      if (has_waited_in_vain_) has_waited_in_vain_ = false;
+      return fd;
+    }
+    const Status failed = file_error("open", path, errno);
+    if (!failed.is(Code::kExhausted) || Closer::serves_this_thread()) return failed;
+    if (waited >= patience_) has_waited_in_vain_ = true;
+    if (has_waited_in_vain_) return failed;
+    std::this_thread::sleep_for(kPause);
+  }
+}
+
 Result<std::unique_ptr<BlockingPosixFile>> BlockingPosixDisk::open_posix(std::string_view path,
                                                                          OpenMode mode) {
-  DRUMLIN_ASSIGN(std::string name, checked(path));
-  const int flags = open_flags(mode) | O_CLOEXEC;
-  Fd fd(retry_interrupted([&] { return ::openat(root_, name.c_str(), flags, 0600); }));
-  if (!fd.valid()) return file_error("open", path, errno);
+  DRUMLIN_ASSIGN(Fd fd, open_at(path, open_flags(mode)));
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0) return file_error("open", path, errno);
   if (S_ISDIR(info.st_mode)) return file_error("open", path, EISDIR);  // O_RDONLY lets it through
   // Reactors read cached pages, and an update of the access time may wait for the journal. Only the
   // owner may set this flag. As a flag of openat() it could fail after the file has been created.
   (void)::fcntl(fd.get(), F_SETFL, O_NOATIME);
-  return std::make_unique<BlockingPosixFile>(std::move(fd), std::move(name));
+  return std::make_unique<BlockingPosixFile>(std::move(fd), std::string(path));
 }
 
 Result<std::unique_ptr<BlockingFile>> open_file(const std::string& path, OpenMode mode) {
@@ -279,12 +288,12 @@ Status BlockingPosixDisk::create_dir(std::string_view path) {
 }
 
 Status BlockingPosixDisk::sync_dir(std::string_view path) {
-  DRUMLIN_ASSIGN(const Fd fd, open_directory(root_, path));
+  DRUMLIN_ASSIGN(const Fd fd, open_at(path, O_RDONLY | O_DIRECTORY));
   return ::fsync(fd.get()) == 0 ? Status() : never_again(file_error("sync directory", path, errno));
 }
 
 Result<std::vector<DirEntry>> BlockingPosixDisk::list(std::string_view path) {
-  DRUMLIN_ASSIGN(Fd fd, open_directory(root_, path));
+  DRUMLIN_ASSIGN(Fd fd, open_at(path, O_RDONLY | O_DIRECTORY));
   const std::unique_ptr<DIR, CloseDir> dir(::fdopendir(fd.get()));
   if (dir == nullptr) return file_error("list", path, errno);
   const int borrowed = fd.release();  // closedir() closes it

@@ -6,6 +6,7 @@
 
 #include <atomic>
 
+#include "base/time.h"
 #include "host/fd.h"
 #include "runtime/disk.h"
 
@@ -44,8 +45,9 @@ class BlockingPosixFile final : public BlockingFile {
 
 class BlockingPosixDisk final : public BlockingDisk {
  public:
-  // `root` is a descriptor of the data directory.
-  explicit BlockingPosixDisk(int root) : root_(root) {}
+  // `root` is a descriptor of the data directory. If the process or the machine has no descriptor
+  // left, a call outside the reactors tries again for `patience`, and is then like a slow one.
+  explicit BlockingPosixDisk(int root, Duration patience = {}) : root_(root), patience_(patience) {}
   Result<std::unique_ptr<BlockingFile>> open(std::string_view path, OpenMode mode) override;
   Status rename(std::string_view from, std::string_view to) override;
   Status link(std::string_view from, std::string_view to) override;
@@ -59,7 +61,11 @@ class BlockingPosixDisk final : public BlockingDisk {
   Result<std::unique_ptr<BlockingPosixFile>> open_posix(std::string_view path, OpenMode mode);
 
  private:
+  Result<Fd> open_at(std::string_view path, int flags);
+
   int root_;
+  Duration patience_;
+  std::atomic<bool> has_waited_in_vain_ = false;  // and has got no descriptor since
 };
 
 // What a file system has room for, by its own figures. One that keeps none is never full.
