@@ -32,6 +32,8 @@ void BodyFiles::on_drives_changed() {
 }
 
 void BodyFiles::note_damage(const FileId& id, const DriveEntry& drive, const Status& why) {
+  // An operator may put a good copy in its place, so each read of this file opens it again.
+  (void)cache_.take(id);
   if (!damaged_.insert(id).second) return;
   runtime_.probe("drives.file_damaged");
   observer_.log.warn("drives", "a body file is damaged",
@@ -94,7 +96,8 @@ Result<Blob> BodyFiles::read(const FileId& id, uint32_t chunk, uint64_t first, u
   OpenBodyFile file = cache_.find(id);
   if (file.reader == nullptr) {
     DRUMLIN_ASSIGN(file, open(id));
-    if (entry->generation == generation && generation % 2 == 0 && changes == drives_.changes())
+    if (entry->generation == generation && generation % 2 == 0 && changes == drives_.changes() &&
+        !damaged_.contains(id))
       cache_.put(id, file);
   }
   auto bytes = run_on(file.drive, [reader = file.reader, chunk, first, count,
@@ -181,6 +184,13 @@ Result<std::vector<BodyFiles::Listed>> BodyFiles::list(uint32_t shard, const Dri
   };
   const auto entries = run_on(drive, read, DriveQueue::Length::kLong);
   note_forbidden(*drive, shard, entries);
+  if (entries.is(Code::kPermissionDenied)) {
+    // The shard's directory may not even exist.
+    const std::string parent(kBodyDirectory);
+    const auto list_parent = [parent](BlockingDisk& disk) { return disk.list(parent); };
+    if (run_on(drive, list_parent, DriveQueue::Length::kLong).is(Code::kPermissionDenied))
+      drive->forbidden[shard] = {parent};
+  }
   std::vector<Listed> out;
   if (entries.is(Code::kNotFound)) return out;
   if (entries.is(Code::kCorrupt)) drives_.note_unlistable(drive, entries.status());

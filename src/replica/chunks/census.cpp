@@ -42,7 +42,9 @@ Result<Census> Census::count(const kv::View& view, const bodies::BodyStore& bodi
     if (body.coded()) continue;
     unclaimed.erase(body.number);
     const auto file = files.find(body.number);
-    uint64_t lacking = file != files.end() && file->second > body.size ? 0 : body.crcs.size();
+    const bool has_file = file != files.end() && body.size > 0 &&
+                          file->second >= drives::file_bytes(body.size, body.chunk_bytes);
+    uint64_t lacking = has_file ? 0 : body.crcs.size();
     if (with_rows.contains(body.number)) {
       if (lacking > 0) {
         DRUMLIN_ASSIGN(lacking, chunks_without_rows(view, bodies, state.shard(), body));

@@ -39,6 +39,7 @@ class Converter {
   Status convert(const std::vector<shard::LargeBody>& bodies, const shard::StripeSet& set);
   // Of all ages. It is counted every few seconds.
   const Backlog& backlog() const { return backlog_; }
+  bool skips_bodies() const { return !unreadable_.empty(); }
 
  private:
   struct Scan;

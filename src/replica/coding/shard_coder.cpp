@@ -231,6 +231,9 @@ Result<bool> ShardCoder::convert_some(const Rebuilder::Epochs& epochs, LogIndex 
   report_.problem = converter_.backlog().bodies > 0 && !set.ok()
                         ? std::string(set.status().message())
                         : last_failure_;
+  if (report_.problem.empty() && converter_.backlog().bodies > 0 && converter_.skips_bodies())
+    report_.problem =
+        "a body could not be read; if that lasts, `drumlin admin verify --deep` names it";
   if (batch.empty()) return false;
   for (const NodeId node : nodes_of(*set))
     report_.slots.try_emplace(node, 1);

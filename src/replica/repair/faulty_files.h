@@ -19,11 +19,12 @@ struct FaultyFiles {
     std::string text() const;
   };
 
-  List lost = {};          // missing, or shorter than their values
-  List unreadable = {};    // because of their owner and mode
-  bool checked = true;     // false: the first check since the start has not ended
-  bool restoring = false;  // other replicas may have lost values that are not fetched yet
-  std::string error = {};  // why the last check has failed
+  List lost = {};              // missing, or shorter than their values
+  List unreadable = {};        // because of their owner and mode
+  bool checked = true;         // false: the first check since the start has not ended
+  bool restoring = false;      // other replicas may have lost values that are not fetched yet
+  bool have_returned = false;  // the lost ones are there, but Repair has not read their values yet
+  std::string error = {};      // why the last check has failed
 
   bool none() const { return checked && error.empty() && lost.empty() && unreadable.empty(); }
 };

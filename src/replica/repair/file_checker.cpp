@@ -114,7 +114,7 @@ void FileChecker::end_pass(FaultyFiles found) {
   FaultyFiles& known = repair_.missing().files();
   if (!known.lost.empty() && found.lost.empty()) {
     // A file of one body has its full length as soon as its last piece is repaired.
-    found.restoring = repair_.lost_pieces_waiting() > 0;
+    found.restoring = found.have_returned = repair_.lost_pieces_waiting() > 0;
     if (found.restoring || !space_.holds_flush()) {
       found.lost = known.lost;
     } else {

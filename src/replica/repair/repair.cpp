@@ -592,7 +592,8 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
     unrepairable_.emplace(key, owner->second);
     if (!logged.insert(owner->second).second) continue;
     services_.observer.log.error("replica",
-                                 "an object is damaged, and there is no good copy: upload it again",
+                                 "an object is damaged, and there is no good copy: restore its "
+                                 "missing files, or upload it again",
                                  {{"object", owner->second}});
   }
 }

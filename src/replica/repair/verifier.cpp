@@ -18,6 +18,7 @@ constexpr Duration kRepairPatience = 60s;
 constexpr Duration kLeaderPatience = 10s;
 constexpr Duration kRestoreTimeout = 20s;
 constexpr size_t kMaxNamed = 100;
+constexpr size_t kMaxUnchecked = 4;  // shards, which mostly have one cause
 
 void add_names(const std::vector<std::string>& more, std::set<std::string>& names) {
   for (size_t i = 0; i < more.size() && names.size() < kMaxNamed; ++i)
@@ -108,8 +109,10 @@ bool Verifier::await_repair(std::vector<Group*> incomplete) {
 // Returns false if the node stops.
 bool Verifier::check_files() {
   if (!file_checker_.check_now(stop_)) return false;
-  // A deep check repairs too. Both go on for as long as values arrive.
-  bool repairs = report_.task.repair || report_.task.deep;
+  // A deep check repairs too, and any check waits for files that have just been copied back. All go
+  // on for as long as values arrive.
+  bool repairs =
+      report_.task.repair || report_.task.deep || repair_.missing().files().have_returned;
   while (repairs && !repair_.missing().files().lost.empty()) {
     const uint64_t restored = repair_.tally().restored;
     (void)repair_.restore_lost(after(services_.runtime.clock(), kRestoreTimeout));
@@ -201,6 +204,8 @@ Result<Census> Verifier::take_census(Group& group) {
   const MissingBodies& missing = repair_.missing();
   const std::set<uint64_t> arriving = missing.in_state(shard, MissingBodies::State::kArriving);
   DRUMLIN_ASSIGN(Census census, Census::take(services_, group));
+  // A replica that has left its shard since the check began needs no body any more.
+  if (!group.life().held()) return Census();
   std::erase_if(census.lacking, [&](const shard::LargeBody& body) {
     if (!arriving.contains(body.number)) return false;
     while (missing.in_state(shard, MissingBodies::State::kArriving).contains(body.number)) {
@@ -225,10 +230,10 @@ Census Verifier::check(Group& group) {
   name_owners(group, lacking, report_.incomplete_objects);
   // A directory that cannot be listed says nothing about the metadata.
   const bool is_unchecked = !census.ok() && !census.is(Code::kCorrupt);
-  if (is_unchecked) {
+  if (is_unchecked && report_.unchecked.size() < kMaxUnchecked) {
     std::string what =
         fmt::format("the large bodies of shard {}: {}", shard, census.status().message());
-    if (report_.unchecked.size() < kMaxNamed && !std::ranges::contains(report_.unchecked, what))
+    if (!std::ranges::contains(report_.unchecked, what))
       report_.unchecked.push_back(std::move(what));
   }
   std::string wrong = census.ok() || is_unchecked ? "" : census.status().message();
