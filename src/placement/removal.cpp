@@ -14,6 +14,12 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
   const uint64_t id = node.value();
   const NodeRecord::State state = registry.nodes.at(node).state;
   const size_t held = registry.shards_held_by(node);
+  if (held > 0 && state == NodeRecord::State::kDraining) {
+    return fmt::format(
+        "node {0} is draining and has replicas of {1} shards: `drumlin admin drain {0}` waits "
+        "until they have moved",
+        id, held);
+  }
   if (held > 0 || state == NodeRecord::State::kActive) {
     return fmt::format(
         "node {0} is {1} and has replicas of {2} shards: run `drumlin admin drain {0}` first, and "

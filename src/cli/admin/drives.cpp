@@ -36,7 +36,8 @@ void print_drives(const schema::DriveList& node) {
                drive.files ? std::to_string(*drive.files) : "-", bytes_or_dash(drive.file_bytes),
                bytes_or_dash(drive.free_bytes), bytes_or_dash(drive.total_bytes), drive.path);
   }
-  if (node.moving_files) fmt::print("Files are moving between the drives.\n");
+  if (node.moving_files)
+    fmt::print("The node looks for files on the wrong drive, or moves them.\n");
   if (node.refilling)
     fmt::print(
         "The node looks for copies and fragments that it lacks, and gets them from other nodes.\n");
@@ -90,7 +91,8 @@ class DriveRemoval {
     const uint64_t files = *drive->files;
     if (std::exchange(files_, files) != files) moved_at_ = now;
     progress_.show(
-        fmt::format("{} files to move, {}\n{}", files, bytes_or_dash(drive->file_bytes),
+        fmt::format("{} {} to move, {}\n{}", files, files == 1 ? "file" : "files",
+                    bytes_or_dash(drive->file_bytes),
                     now - moved_at_ < kStuckDrive
                         ? ""
                         : "None has moved for a minute: the other drives may be full, or a file "
@@ -124,7 +126,8 @@ Status finish_removal(Runtime& runtime, const Settings& settings, const schema::
                              [&](const schema::DriveList& now) { return removal.is_done(now); }));
     fmt::print("The drive is empty and removed.\n");
   }
-  fmt::print("Unless another drive takes its place, take its path out of storage.drives.\n");
+  fmt::print(
+      "If storage.drives lists its path, take it out, unless another drive takes its place.\n");
   return {};
 }
 

@@ -81,9 +81,10 @@ void print_verified(const schema::Verification& report) {
   for (const std::string& name : report.damaged_objects) {
     fmt::print("{} is damaged, and there is no good copy: {}{}\n", name_for_terminal(name),
                lacks_files ? "restore the files below. If that does not help, " : "",
-               name.ends_with("an earlier version")   ? "delete the version that cannot be read"
-               : name.ends_with("waits for a backup") ? "the next backup releases it"
-                                                      : "upload it again");
+               name.ends_with("an earlier version") ? "delete the version that cannot be read"
+               : name.contains("that waits for a backup")
+                   ? "it goes by itself, at the latest with the next backup"
+                   : "upload it again");
   }
   for (const std::string& path : report.missing_files)
     fmt::print("missing or too short: {}\n", name_for_terminal(path));
@@ -109,6 +110,7 @@ int verify(Runtime& runtime, const Settings& settings, const std::string& target
       if (!as_json) print_verified(report);
       const node::health::Conditions found = node::health::judge_verification(report);
       if (!as_json) fmt::print("{}", conditions_text(found, /*name_nodes=*/false));
+      if (!as_json && found.empty()) fmt::print("This node lacks nothing that was checked.\n");
       return node::health::is_healthy(found) ? 0 : 1;
     }
     if (!runtime.sleep_for(kLook).ok()) return 1;

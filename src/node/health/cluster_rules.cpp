@@ -197,9 +197,9 @@ void copies_not_counted(const Facts& facts, Findings& out) {
                                     : own.leader == NodeId() && !own.down && !own.set_aside;
   });
   if (shards == 0) return;
-  out.push_back({counted(static_cast<uint64_t>(shards), "shard is", "shards are") +
-                     " changing leaders, so their copies are not counted",
-                 "requests wait briefly", "ask again in a few seconds"});
+  out.push_back({counted(static_cast<uint64_t>(shards), "shard has", "shards have") +
+                     " not counted their copies since a change of leaders or drives",
+                 "requests may wait briefly", "ask again in a few seconds"});
 }
 
 // The leader of shard 0 records its backlog with each plan.
@@ -273,9 +273,8 @@ void clock_jumped(const Facts& facts, Findings& out) {
       {fmt::format("the time has jumped {} by {}{}", forward ? "forward" : "back",
                    span_text(std::chrono::abs(size)),
                    forward ? ", or the node was stopped for that long" : ""),
-       (forward ? "that span ends no time to live, lifecycle rule or retention "
-                : "access keys end by the former time ") +
-           until,
+       until + (forward ? ", nothing expires because of the jump"
+                        : ", access keys end by the former time"),
        forward ? "check the date on all nodes. If it is wrong, correct it before then, or what "
                  "seems due is deleted; if it is right, wait"
                : "check NTP on all nodes; if the date is right, wait"});

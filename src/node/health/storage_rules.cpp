@@ -117,7 +117,7 @@ void bodies_missing(const Facts& facts, Findings& out) {
        "their objects may not be readable",
        "start all nodes, mount all drives, copy back the files that were taken from large/, and "
        "adopt former drives with `drumlin admin drive add --adopt`; then `drumlin admin repair` "
-       "fetches the chunks, or names the objects"});
+       "fetches the chunks, or names the objects to upload again or delete"});
 }
 
 void bodies_on_absent_drive(const Facts& facts, Findings& out) {

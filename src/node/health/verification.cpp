@@ -16,12 +16,12 @@ Conditions judge_verification(const schema::Verification& report) {
   }
   if (!report.missing_files.empty()) {
     add("files_missing", Severity::kWarning,
-        {"files of bodies are missing here, or too short", "none while other nodes have the bodies",
-         kNextForMissingFiles});
+        {"files of bodies are missing here, or too short",
+         "reads fail if no other node has the bodies", kNextForMissingFiles});
   }
   if (!report.unreadable_files.empty()) {
     add("files_unreadable", Severity::kWarning,
-        {"the node may not read files of bodies", "none while other nodes have the bodies",
+        {"the node may not read files of bodies", "reads fail if no other node has the bodies",
          kNextForUnreadableFiles});
   }
   if (!report.damaged_objects.empty() || report.damaged > report.mended) {
@@ -37,9 +37,15 @@ Conditions judge_verification(const schema::Verification& report) {
         {"the metadata contradict each other", "not known",
          "report it as a bug, with the file of `drumlin admin doctor --bundle FILE`"});
   }
-  if (report.incomplete_bodies > 0 || report.incomplete_coded_bodies > 0) {
+  if (report.incomplete_bodies > 0 && report.repair) {
     add("bodies_incomplete", Severity::kWarning,
-        {"large bodies lack their copy or a fragment here", "none while other nodes have them",
+        {"large bodies lack their copy here, and no other node has given it",
+         "reads of their objects may fail",
+         "start all nodes, mount all drives, and copy back the files that were taken from large/. "
+         "If none of that is possible, upload the objects above again, or delete them"});
+  } else if (report.incomplete_bodies > 0 || report.incomplete_coded_bodies > 0) {
+    add("bodies_incomplete", Severity::kWarning,
+        {"large bodies lack their copy or a fragment here", "reads fail if no other node has them",
          "with all nodes running and all drives mounted, run `drumlin admin repair`. If files of "
          "large/ were moved away, copy them back"});
   }
@@ -51,7 +57,7 @@ Conditions judge_verification(const schema::Verification& report) {
   if (!report.unchecked.empty()) {
     add("not_verified", Severity::kWarning,
         {"some data could not be checked", "not known",
-         "repeat this when `drumlin admin doctor` shows no node or shard that is down"});
+         "remove the causes that `drumlin admin doctor` names, and repeat this"});
   }
   return out;
 }
