@@ -32,8 +32,9 @@ RARE = {
     "replication.failed", "replication.gap", "replication.top_restored", "replication.deleted_during_copy",
     "replication.doubt_checked", "buggify.remote.few_doubts", "site.lost_without_feed",
     "replication.rechecked", "files.faulty", "files.restored", "sim.file_returned",
+    "sim.file_forbidden", "sim.no_socket", "sim.open_failed",
     "sim.fragment_cut_short", "drives.failed_drive_read", "disk.hangs",
-    # No seed is known to reach these two; only tests/clients/site_forks_test.py tests them.
+    # No seed is known to reach these two; only tests/clients/sites/site_forks_test.py tests them.
     "site.body_of_other_site", "site.rights_outdated",
     "disk.store_stalls_a_leader", "sim.address_reused", "sim.displaced_node_removed",
     "clock.date_corrected", "clock.undecided",

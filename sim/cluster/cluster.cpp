@@ -266,9 +266,10 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
 // sees only that line.
 bool Cluster::excused(const Slot& slot, std::string_view why) const {
   if (slot.damaged) return true;
-  const bool named = why.find("input/output error") != std::string_view::npos ||
-                     why.find("disk full") != std::string_view::npos ||
-                     why.find("the disk is full") != std::string_view::npos;
+  constexpr std::array kCauses = {"input/output error", "disk full", "the disk is full",
+                                  "too many open files", "permission denied"};
+  const bool named =
+      std::ranges::any_of(kCauses, [&](const char* each) { return why.contains(each); });
   return named && slot.machine.felt_disk_error();
 }
 
@@ -285,7 +286,7 @@ void Cluster::diverge(uint32_t node, uint32_t shard) {
   audits_.spoil(NodeId(node), GroupId(shard));
 }
 
-void Cluster::limit_disk(uint32_t node, uint64_t bytes) {
+void Cluster::limit_disk(uint32_t node, uint64_t bytes, bool of_inodes) {
   using Superblock = wal::SuperblockStore;
   SimDisk& disk = machine(node).disk();
   if (bytes >= config(node).reserve_bytes / 2) {
@@ -294,7 +295,7 @@ void Cluster::limit_disk(uint32_t node, uint64_t bytes) {
     if (disk.cache_read(Superblock::kPath, 0, 1).empty())
       bytes += Superblock::kCopies * Superblock::kCopyBytes;
   }
-  disk.limit_free(bytes);
+  disk.limit_free(bytes, of_inodes);
 }
 
 void Cluster::disk_full(const Slot& slot, uint64_t left) {

@@ -113,7 +113,7 @@ class Cluster {
   }
   // The node's disk accepts this many more bytes. If at least half of its reserve is left, the node
   // must not fill the disk by itself. Evaluates "room".
-  void limit_disk(uint32_t node, uint64_t bytes);
+  void limit_disk(uint32_t node, uint64_t bytes, bool of_inodes = false);
   // Synced bytes of this node are damaged from now on, so it may refuse to start.
   void damaged(uint32_t node) {
     slots_.at(node - 1)->damaged = true;

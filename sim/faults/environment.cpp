@@ -15,6 +15,7 @@ std::chrono::milliseconds ms(int64_t n) {
 constexpr size_t kRead = 0;
 constexpr size_t kWrite = 1;
 constexpr size_t kSync = 2;
+constexpr size_t kOpen = 3;
 // Header of the newest file, without which it cannot be read.
 constexpr uint64_t kLogHeaderBytes = 64;
 // Together with a client's 5 minutes still below the 15 that S3 allows.
@@ -96,7 +97,7 @@ bool EnvironmentFaults::strike_machine(const Fault& fault, Machine& machine) {
       machine.set_clock(ms(fault.b), static_cast<int32_t>(fault.c));
       return true;
     case FaultKind::kRefuse:
-      machine.refuse_until(world_.now() + ms(fault.b));
+      machine.refuse_until(world_.now() + ms(fault.b), /*lacks_sockets=*/fault.c != 0);
       return true;
     default:
       return false;
@@ -106,7 +107,8 @@ bool EnvironmentFaults::strike_machine(const Fault& fault, Machine& machine) {
 bool EnvironmentFaults::strike_disk(const Fault& fault, Machine& machine) {
   switch (fault.kind) {
     case FaultKind::kReadError:
-      set_trap(fault.a, kRead, fault.b);
+      set_trap(fault.a, fault.c == 0 ? kRead : kOpen, fault.b);
+      if (fault.c != 0) traps_[fault.a].of_opens = static_cast<ReadErrorForm>(fault.c);
       return true;
     case FaultKind::kWriteError:
       set_trap(fault.a, kWrite, fault.b);
@@ -115,7 +117,7 @@ bool EnvironmentFaults::strike_disk(const Fault& fault, Machine& machine) {
       if (cluster_.may_lose_syncs(fault.a)) set_trap(fault.a, kSync, fault.b);
       return true;
     case FaultKind::kFull: {
-      cluster_.limit_disk(fault.a, static_cast<uint64_t>(fault.b) << 10);
+      cluster_.limit_disk(fault.a, static_cast<uint64_t>(fault.b) << 10, fault.d != 0);
       uint32_t& full = overlapping_[{fault.a, fault.kind}];
       ++full;
       in(fault.c, [&full, &machine] {
@@ -151,6 +153,16 @@ void EnvironmentFaults::set_trap(uint32_t node, size_t kind, int64_t calls) {
 Status EnvironmentFaults::meet_trap(uint32_t node, const IoCall& call) {
   const auto trap = traps_.find(node);
   if (trap == traps_.end()) return {};
+  // The sync of a directory must open it too.
+  if (call.kind == IoKind::kOpen || call.kind == IoKind::kList || call.kind == IoKind::kSyncDir) {
+    if (uint64_t& left = trap->second.left[kOpen]; left > 0 && --left == 0) {
+      world_.counters().both("read_error");
+      world_.chaos().reached("sim.open_failed");
+      return trap->second.of_opens == ReadErrorForm::kForbidden
+                 ? Status(Code::kPermissionDenied, "permission denied")
+                 : Status(Code::kExhausted, "too many open files");
+    }
+  }
   size_t kind = 0;
   const char* family = nullptr;
   switch (call.kind) {

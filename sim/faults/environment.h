@@ -31,7 +31,8 @@ class EnvironmentFaults {
  private:
   // The number of disk calls that succeed before one fails; 0: none fails.
   struct Trap {
-    std::array<uint64_t, 3> left{};  // reads, writes, syncs
+    std::array<uint64_t, 4> left{};  // reads, writes, syncs, opens
+    ReadErrorForm of_opens = ReadErrorForm::kIo;
   };
   bool strike_machine(const Fault& fault, Machine& machine);
   bool strike_disk(const Fault& fault, Machine& machine);

@@ -65,8 +65,9 @@ void FileLoss::strike(const Fault& fault) {
   std::vector<std::string> paths;
   add_files_in(disk, "segments", paths);
   add_files_in(disk, "bodies", paths);
-  // Cutting such a file would cut the log, which is another fault.
-  if (kind == RotForm::kTruncate)
+  if (kind == RotForm::kForbid) add_files_in(disk, "large", paths);
+  // Such a file is also one of the log, whose damage is another fault.
+  if (kind == RotForm::kTruncate || kind == RotForm::kForbid)
     std::erase_if(paths, [&](const std::string& path) { return is_in_log(disk, path); });
   Rng rng = world_.stream(fmt::format("lose files/{}/{}", fault.a, fault.b));
   rng.shuffle(paths);
@@ -74,12 +75,17 @@ void FileLoss::strike(const Fault& fault) {
   if (paths.empty()) return;
   const bool is_first = !victims_.contains(fault.a);
   Victim& victim = victims_[fault.a];
+  const Duration forbidden_for = rng.duration_between(200ms, 12s);
   for (const std::string& path : paths) {
     const std::string content = disk.cache_read(path, 0, SIZE_MAX);
     // Another disk may give the same names to other files.
     const bool keeps_name = path.starts_with("segments/") && plan_.oracle == 0 &&
                             std::ranges::none_of(plan_.faults, &Fault::swaps_a_disk);
-    if (kind == RotForm::kTruncate) {
+    if (kind == RotForm::kForbid) {
+      const std::shared_ptr<Inode> file = disk.open(path, OpenMode::kRead).value();
+      file->forbidden = true;
+      world_.at(world_.now() + forbidden_for, [file] { file->forbidden = false; });
+    } else if (kind == RotForm::kTruncate) {
       disk.truncate(*disk.open(path, OpenMode::kRead).value(), rng.below(content.size() + 1))
           .ignore();
       // A running node may write behind the cut.

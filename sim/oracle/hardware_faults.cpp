@@ -176,12 +176,12 @@ bool Hardware::damage_files(const Fault& fault) {
   for (const auto& [disk, file] : files) {
     if (!oracle_.may_damage(node, file.id)) continue;
     any = true;
-    if (fault.kind == FaultKind::kDeleteFiles && fault.d == 1 && !file.id.is_copy()) {
+    if (fault.kind == FaultKind::kDeleteFiles && fault.d == 1) {
       oracle_.damaged(node, file.id);
       const auto opened = disk->open(file.path, OpenMode::kRead).value();
       disk->truncate(*opened, rng.below(file.bytes)).ignore();
       opened->file.make_durable(opened->file.mark());
-      world_.chaos().reached("sim.fragment_cut_short");
+      if (!file.id.is_copy()) world_.chaos().reached("sim.fragment_cut_short");
       continue;
     }
     if (fault.kind == FaultKind::kDeleteFiles) {

@@ -83,6 +83,7 @@ class FaultDrawer {
         room_(rng.stream("room")),
         bits_(rng.stream("bits")),
         packets_(rng.stream("packets")),
+        forms_(rng.stream("forms")),
         files_(rng.stream("files")),
         loses_files_(files_.chance(1, 2)),
         scenario_(scenario),
@@ -158,6 +159,7 @@ class FaultDrawer {
   // Changes the form of the last fault, a `rot`. Files mostly go while their node is down.
   void strike_whole_files(uint32_t away) {
     plan_.faults.back().d = static_cast<int64_t>(files_.between(1, 3));
+    if (forms_.chance(1, 4)) plan_.faults.back().d = static_cast<int64_t>(RotForm::kForbid);
     if (files_.chance(1, 2)) plan_.faults.back().c = 1000;
     const uint32_t at = plan_.faults.back().at_ms;
     const bool may_crash = std::ranges::any_of(families_, [](const Weighted& family) {
@@ -246,6 +248,7 @@ class FaultDrawer {
     const std::array<int64_t, 4> left = {almost_nothing, reserve * 3 / 4, reserve / 2 + little,
                                          reserve + little};
     put(at, FaultKind::kFull, victim, left.at(room_.below(left.size())), away);
+    if (forms_.chance(1, 4)) plan_.faults.back().d = 1;
   }
 
   void add_cut(uint32_t at, FaultKind kind) {
@@ -271,6 +274,7 @@ class FaultDrawer {
       }
       case FaultKind::kReadError:
         put_on_any_node(at, kind, log(1, 8));
+        if (forms_.chance(1, 2)) plan_.faults.back().c = static_cast<int64_t>(forms_.between(1, 2));
         break;
       case FaultKind::kWriteError:
       case FaultKind::kSyncError:
@@ -286,8 +290,10 @@ class FaultDrawer {
         put(at, kind, node(), away, away % 2);
         break;
       case FaultKind::kPause:
-      case FaultKind::kRefuse:
         put(at, kind, node(), away);
+        break;
+      case FaultKind::kRefuse:
+        put(at, kind, node(), away, forms_.chance(1, 2) ? 1 : 0);
         break;
       case FaultKind::kSlowCpu:
         put_on_any_node(at, kind, log(10, 3000), away);
@@ -347,6 +353,7 @@ class FaultDrawer {
   Rng room_;
   Rng bits_;  // that rot
   Rng packets_;
+  Rng forms_;
   Rng files_;
   const bool loses_files_;  // `rot` strikes whole files
   const Scenario& scenario_;

@@ -105,10 +105,10 @@ enum class FaultKind : uint8_t {
   // An operator changes the cluster's secret (sim/faults/secret_change.h), beginning with node a.
   kChangeSecret,  // b: ms between two restarts
   // Disks. a: node
-  kReadError,   // its b-th read (write, sync) from now fails: EIO
+  kReadError,   // its b-th read (write, sync) from now fails: EIO. c: a ReadErrorForm
   kWriteError,  // some of the bytes may be written
   kSyncError,   // unsynced pieces are each lost or kept, and the page cache shows all as clean
-  kFull,        // b: KiB that it still accepts, c: duration in ms
+  kFull,        // b: KiB that it still accepts, c: duration in ms; d: 1: it runs out of inodes
   kSlowDisk,    // b: factor by which calls take longer, c: duration in ms
   kStall,       // b: ms during which no call ends; c: 1: reads go on
   kRot,         // a bit of stored data flips; b: which
@@ -127,7 +127,7 @@ enum class FaultKind : uint8_t {
   kCut,         // a, b: every connection between the two nodes is reset
   kCutClients,  // a: node; every connection between it and the clients is reset
   kHalfOpen,   // a, b: existing connections between the two go silent for good; b = 0: with clients
-  kRefuse,     // a: node that refuses new connections, b: duration in ms
+  kRefuse,     // a: node that refuses new connections, b: duration in ms; c: 1: it has no sockets
   kLatency,    // a: ms added to every message, b: duration in ms
   kReset,      // a: packets in a million that reset their connection, b: duration in ms
   kCorrupt,    // a: packets between nodes in a million with a flipped bit, b: duration in ms
@@ -190,7 +190,11 @@ enum class RotForm : uint8_t {
   kRemove,
   kTruncate,
   kMoveAway,  // segments return when the node has run without them, and is down again
+  kForbid,    // the node may not open them, nor those of large/, for some seconds
 };
+
+// The number c of FaultKind::kReadError. The other forms count the calls that open something.
+enum class ReadErrorForm : uint8_t { kIo, kNoDescriptor, kForbidden };
 
 // The number d of FaultKind::kDriveError.
 enum class DriveErrorForm : uint8_t {

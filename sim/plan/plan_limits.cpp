@@ -31,6 +31,8 @@ bool sane(const Plan& plan, const Fault& fault) {
   switch (fault.kind) {
     case FaultKind::kClock:
       return node(fault.a) && within(fault.c, -100'000, 100'000);
+    case FaultKind::kReadError:
+      return node(fault.a) && fault.c <= static_cast<int64_t>(ReadErrorForm::kForbidden);
     case FaultKind::kSlowDisk:
     case FaultKind::kClog:
       return node(fault.a) && fault.b >= 1;
@@ -42,7 +44,6 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kRestart:
     case FaultKind::kPause:
     case FaultKind::kSlowCpu:
-    case FaultKind::kReadError:
     case FaultKind::kWriteError:
     case FaultKind::kSyncError:
     case FaultKind::kFull:
@@ -84,7 +85,7 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kDeleteFiles:
       return node(fault.a) && plan.oracle != 0 && fault.c <= 1000;
     case FaultKind::kRot:
-      return node(fault.a) && fault.d <= static_cast<int64_t>(RotForm::kMoveAway);
+      return node(fault.a) && fault.d <= static_cast<int64_t>(RotForm::kForbid);
     case FaultKind::kRotFiles:
       return node(fault.a) && fault.c <= 1000;
     case FaultKind::kCoding:

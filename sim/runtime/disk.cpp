@@ -226,7 +226,8 @@ void SimDisk::stall_until(Instant until, bool only_changes) {
   counters_.injected("stalled_disk");
 }
 
-void SimDisk::limit_free(uint64_t bytes) {
+void SimDisk::limit_free(uint64_t bytes, bool of_inodes) {
+  of_inodes_ = of_inodes;
   if (bytes == kNoLimit) {
     limit_ = kNoLimit;
     return;
@@ -271,6 +272,7 @@ Result<std::shared_ptr<Inode>> SimDisk::open(std::string_view path, OpenMode mod
     return std::move(place.inode);
   }
   if (!may_make) return not_found(path);
+  DRUMLIN_TRY(take_inode());
   auto inode = std::make_shared<Inode>();
   place.parent->dir.change({{std::string(place.name), inode}});
   return inode;
@@ -331,6 +333,7 @@ Status SimDisk::create_dir(std::string_view path) {
     if (place.inode->is_directory) return {};
     return {Code::kAlreadyExists, "is a file: " + std::string(path)};
   }
+  DRUMLIN_TRY(take_inode());
   place.parent->dir.change({{std::string(place.name), make_directory()}});
   return {};
 }
@@ -346,7 +349,7 @@ Result<std::vector<DirEntry>> SimDisk::list(std::string_view path) const {
   DRUMLIN_ASSIGN(const auto inode, directory(path));
   std::vector<DirEntry> out;
   for (const auto& [name, child] : inode->dir.entries())
-    out.push_back({name, child->is_directory, child->file.size()});
+    out.push_back({name, child->is_directory, child->file.size(), !child->forbidden});
   return out;
 }
 
@@ -367,11 +370,16 @@ Status SimDisk::full() {
   return {Code::kNoSpace, "disk full"};
 }
 
+Status SimDisk::take_inode() {
+  return limited_by_inodes() && free_bytes() == 0 ? full() : Status();
+}
+
 Status SimDisk::reserve(uint64_t from, uint64_t to) {
   if (to <= from) return {};
   const uint64_t more = to - from;
-  if (used_ + more > capacity()) used_ = bytes_below(*root_);
-  if (used_ + more > capacity()) return full();
+  const uint64_t limit = limited_by_inodes() ? model_.capacity_bytes - foreign_ : capacity();
+  if (used_ + more > limit) used_ = bytes_below(*root_);
+  if (used_ + more > limit) return full();
   used_ += more;
   return {};
 }

@@ -114,7 +114,9 @@ class SimDisk {
   void end_stall() { stalled_until_ = reads_stalled_until_ = {}; }
   // The disk accepts this many more bytes, and then is full; kNoLimit: up to its own capacity.
   static constexpr uint64_t kNoLimit = UINT64_MAX;
-  void limit_free(uint64_t bytes);
+  // With `of_inodes` only the creation of files and directories fails then, and files still grow.
+  void limit_free(uint64_t bytes, bool of_inodes = false);
+  bool limited_by_inodes() const { return limited() && of_inodes_; }
   // Sets the size of the file system, of which other programs use `foreign_bytes`.
   void resize(uint64_t bytes, uint64_t foreign_bytes = 0) {
     model_.capacity_bytes = bytes;
@@ -176,6 +178,7 @@ class SimDisk {
   Status reserve(uint64_t from, uint64_t to);
   uint64_t capacity() const { return std::min(limit_, model_.capacity_bytes - foreign_); }
   Status full();
+  Status take_inode();
 
   DiskModel model_;
   Rng rng_;  // for latencies; rare events have streams of their own
@@ -193,6 +196,7 @@ class SimDisk {
   uint64_t power_cuts_ = 0;
   uint64_t limit_ = kNoLimit;  // set by a fault, below the model's capacity
   uint64_t left_ = 0;          // free bytes when it was set
+  bool of_inodes_ = false;
   uint64_t foreign_ = 0;
   uint64_t errors_ = 0;
   uint64_t used_ = 0;  // an upper limit of the files' size; counted again when the disk seems full

@@ -189,6 +189,10 @@ class Calls : public DiskFace {
   Result<FilePtr> open(std::string_view path, OpenMode mode) override {
     return call({IoKind::kOpen, path}, [&]() -> Result<FilePtr> {
       DRUMLIN_ASSIGN(auto inode, disk().open(path, mode));
+      if (inode->forbidden) {
+        target_.process.probe("sim.file_forbidden");
+        return Status(Code::kPermissionDenied, "permission denied: " + std::string(path));
+      }
       return FilePtr(std::make_unique<SimFile<Face>>(target_, std::move(inode), path,
                                                      mode != OpenMode::kRead));
     });
@@ -217,7 +221,7 @@ class Calls : public DiskFace {
   }
   Result<DiskSpace> space() override {
     return call({IoKind::kSpace, ""}, [&]() -> Result<DiskSpace> {
-      return DiskSpace{disk().free_bytes(), disk().total_bytes()};
+      return DiskSpace{disk().free_bytes(), disk().total_bytes(), disk().limited_by_inodes()};
     });
   }
 

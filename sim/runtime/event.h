@@ -34,6 +34,7 @@ struct Host {
   Duration event_cost{};
   bool cost_felt = true;
   Instant refuses_until{};     // until then new connections are refused
+  bool lacks_sockets = false;  // then it cannot accept them, and cannot connect either
   Instant firewalled_until{};  // until then its attempts to connect to other nodes are dropped
   bool move_felt = true;  // whether there was a connection attempt since the last change of address
   // Until then the process gets no events, because of a fault (Machine::pause) or its own blocking

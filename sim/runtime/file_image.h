@@ -116,7 +116,8 @@ class DirImage {
 
 struct Inode {
   bool is_directory = false;
-  bool linked = false;  // it has had a second name
+  bool linked = false;     // it has had a second name
+  bool forbidden = false;  // its owner and mode keep the node from opening it
   FileImage file;
   DirImage dir;
 };

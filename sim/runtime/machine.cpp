@@ -128,7 +128,8 @@ void Machine::exchange_addresses(Machine& other) {
   world_.network().exchange_addresses(host_, other.host_);
 }
 
-void Machine::refuse_until(Instant until) {
+void Machine::refuse_until(Instant until, bool lacks_sockets) {
+  host_.lacks_sockets = lacks_sockets;
   host_.refuses_until = until;
   if (until > world_.now()) world_.counters().injected("refused_connect");
 }

@@ -92,7 +92,7 @@ class Machine {
   // Each gets the other's address. REQUIRES: neither runs.
   void exchange_addresses(Machine& other);
   // New connections are refused until then.
-  void refuse_until(Instant until);
+  void refuse_until(Instant until, bool lacks_sockets = false);
   // Whether a disk call has failed since the start of the process.
   bool felt_disk_error() const { return disk_.errors() > errors_at_boot_; }
 

@@ -15,6 +15,14 @@ bool is_firewalled(const Host& from, const Host& to, Instant now) {
   return from.firewalled_until > now && &from != &to && !to.is_client();
 }
 
+Status check_descriptors(Process& process) {
+  const Host& host = process.host();
+  if (!host.lacks_sockets || host.refuses_until <= process.world().now()) return {};
+  process.world().counters().effective("refused_connect");
+  process.probe("sim.no_socket");
+  return {Code::kExhausted, "too many open files"};
+}
+
 bool is_loopback(std::string_view address) {
   return address == "127.0.0.1" || address == "::1";
 }
@@ -125,7 +133,7 @@ class Handshake final : public Event {
     }
     SimListener* listener = world_.network().listener(server, port, local);
     world_.event(&server, "net.ask", connection_.id(), port);
-    if (listener != nullptr && server.refuses_until > world_.now()) {
+    if (listener != nullptr && !server.lacks_sockets && server.refuses_until > world_.now()) {
       world_.counters().effective("refused_connect");
       listener = nullptr;
     }
@@ -216,6 +224,7 @@ Result<std::unique_ptr<Stream>> NetStack::connect(const Endpoint& endpoint, Inst
   }
   World& world = process_.world();
   if (deadline != kNever && deadline <= world.now()) return {Code::kTimeout, "connect"};
+  DRUMLIN_TRY(check_descriptors(process_));
   SimNetwork& network = world.network();
   Host& here = process_.host();
   const bool to_self = is_loopback(endpoint.host) || is_any(endpoint.host);
@@ -290,6 +299,7 @@ Result<std::unique_ptr<Stream>> SimListener::accept() {
     backlog->waiting.push_back(&parked);
     (void)parked.wait();
   }
+  DRUMLIN_TRY(check_descriptors(process));  // the connection stays in the backlog
   auto connection = std::move(backlog->connections.front());
   backlog->connections.pop_front();
   return std::unique_ptr<Stream>(
