@@ -1,4 +1,4 @@
-// The pure parts of archives. tests/clients/archive_test.py has whole ones.
+// The pure parts of archives. tests/clients/s3/archive_test.py has whole ones.
 #include <gtest/gtest.h>
 
 #include <array>

@@ -1,4 +1,4 @@
-// The OpenAPI document: routes and descriptions must agree. tests/clients/openapi_test.py compares
+// The OpenAPI document: routes and descriptions must agree. tests/clients/api/openapi_test.py compares
 // the document with real responses.
 #include <gtest/gtest.h>
 

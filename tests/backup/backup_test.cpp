@@ -1,5 +1,5 @@
 // Files of a backup, and the choice of changes for a moment. Whole backups are tested by
-// tests/clients/backup_test.py and in the simulator.
+// tests/clients/sites/backup_test.py and in the simulator.
 #include <gtest/gtest.h>
 
 #include "backup/replay.h"

@@ -5,8 +5,12 @@ if(NOT TARGET drumlin)
 endif()
 # With -v a suite says why it has skipped a case, which tools/test reports.
 function(clients_test test script)
+  file(GLOB file RELATIVE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/*/${script}_test.py)
+  if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${file} OR NOT file)
+    message(FATAL_ERROR "exactly one folder of tests/clients must have ${script}_test.py")
+  endif()
   add_test(NAME clients_${test}
-    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/clients/${script}_test.py -v ${ARGN}
+    COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python ${file} -v ${ARGN}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(clients_${test} PROPERTIES LABELS "clients;venv" TIMEOUT 600
     ENVIRONMENT "DRUMLIN_BINARY=$<TARGET_FILE:drumlin>;DRUMLIN_BENCH_CLIENT=$<TARGET_FILE:drumlin-bench>;PYTHONDONTWRITEBYTECODE=1")

@@ -1,5 +1,5 @@
 // Rows that have lost others on which they rely. Whole salvages are tested by
-// tests/clients/salvage_test.py and in the simulator.
+// tests/clients/storage/salvage_test.py and in the simulator.
 #include "salvage/reconcile.h"
 
 #include <gtest/gtest.h>

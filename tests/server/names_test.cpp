@@ -116,7 +116,7 @@ TEST(OwnId, NoMatchNamesAllNodes) {
   }
 }
 
-// The scripts themselves are run by tests/clients/command_line_test.py.
+// The scripts themselves are run by tests/clients/operation/command_line_test.py.
 TEST(Completion, HelpTextsCannotEndTheirQuotes) {
   const cli::Command root{"drumlin", "", {}, {{"run", "it's a \\ test", {}, {}}}};
   EXPECT_NE(cli::completion(root, {"a.b"}, "zsh").find(R"('run:it'\''s a \ test')"),

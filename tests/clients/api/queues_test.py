@@ -15,7 +15,7 @@ import urllib.request
 
 from support.api import Json, WithApi, basic, call_api, eventually
 
-EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "examples" / "work_queue.py"
+EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "examples" / "work_queue.py"
 
 
 class WithGroup(WithApi):

@@ -197,6 +197,33 @@ class Missing(Losing):
         wait_until("the files return", lambda: self.files() == before)
         self.done()
 
+    def test_short_fragments_heal_when_good_copies_are_put_back(self) -> None:
+        self.start_coded(3, {"timers.fragment_check_ms": "1000"})
+        first, *others = self.world.nodes
+        self.stop(*others)
+        saved = {path: path.read_bytes() for node in others for path in files_of(node)}
+        for path, content in saved.items():
+            path.write_bytes(content[:100])
+        self.start_again(*others)
+        self.refusal(self.world.s3(retries=1, timeout=60).get_object, Key=min(self.objects))
+        for path, content in saved.items():
+            path.write_bytes(content)
+        wait_until("verify approves", lambda: self.verify(first)[0] == 0)
+        self.read_all()
+        self.done()
+
+    def test_a_copy_that_lacks_only_a_part_of_its_trailer_is_completed_without_a_read(self) -> None:
+        self.start(World(1, QUICK | SMALL_CHUNKS))
+        self.put(*SIZES)
+        self.stop(*self.world.nodes)
+        saved = {path: path.read_bytes() for path in self.files()}
+        for path, content in saved.items():
+            path.write_bytes(content[:-10])
+        self.start_again(*self.world.nodes)
+        admin(self.world.nodes[0], "repair")
+        self.assertTrue(saved and all(path.read_bytes() == content for path, content in saved.items()))
+        self.done()
+
     def test_verify_names_the_objects_on_every_holder(self) -> None:
         self.start_coded(6, RARE_CHECKS)
         self.restart()

@@ -13,7 +13,7 @@ import urllib.request
 
 from support.users import WithUsers
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 REQUEST = re.compile(r"`([A-Z]+) (/b[^` ]*)`")
 # Whether a bucket's name is taken is known to all, and preflights ask for rules alone.
 OPEN = {("PUT", "/b"), ("OPTIONS", "/b/k")}

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import resource
 import subprocess
 import threading
 
@@ -34,6 +35,19 @@ class Accidents(WithDrives, WithSmallDisks):
         wait_until("the log says so", lambda: any(b"lines were dropped" in line for line in lines))
         self.stop(node)
         reader.join()
+        self.done()
+
+    def test_a_node_outlasts_a_brief_lack_of_descriptors(self) -> None:
+        self.start(World(1, QUICK | {"storage.wal_segment_bytes": str(1 << 20)}))
+        (node,) = self.world.nodes
+        self.put(1)  # the client keeps this connection
+        limits = resource.prlimit(node.pid(), resource.RLIMIT_NOFILE)
+        resource.prlimit(node.pid(), resource.RLIMIT_NOFILE, (3, limits[1]))
+        end = threading.Timer(3, resource.prlimit, (node.pid(), resource.RLIMIT_NOFILE, limits))
+        end.start()
+        self.addCleanup(end.join)
+        self.put(*[500_000] * 20)  # the log needs several new files
+        self.read_all()
         self.done()
 
     def test_a_lack_of_inodes_is_named(self) -> None:

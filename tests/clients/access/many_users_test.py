@@ -10,7 +10,7 @@ import unittest
 from support.api import call_api, eventually
 from support.world import BINARY, World
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "tools", "lib"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "..", "tools", "lib"))
 from bench_users import Api, key_of, populate, seconds_to_revoke, tenant_requests
 
 # DRUMLIN_TENANTS=1000 DRUMLIN_USERS_OF_EACH=50 is the size that the manual promises.

@@ -14,7 +14,7 @@ from support.world import REGION, World, cluster, new_client
 
 from growing import wait_until  # isort: skip
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 PREFIX = ROOT / "build/venv/haproxy/usr"
 
 

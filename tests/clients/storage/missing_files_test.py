@@ -73,6 +73,7 @@ class OneNode(WithMissingFiles):
         shutil.copytree(away, os.path.join(node.data, self.folder), dirs_exist_ok=True)
         if restarts:
             self.start_again(node)
+        self.assertIn("This node lacks nothing", admin(node, "verify").stdout)
         self.await_health(node)
         self.read_all()
         admin(node, "verify", "--deep")
