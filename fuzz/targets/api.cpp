@@ -14,6 +14,7 @@
 #include "http/reader.h"
 #include "shard/query.h"
 #include "shard/shard.h"
+#include "tests/api/default_answers.h"
 #include "tests/support/map_kv.h"
 #include "tests/support/world.h"
 
@@ -71,9 +72,7 @@ struct Answer {
 
 class Api {
  public:
-  Api()
-      : handler_(world_, world_.observer(), catalogue_, {kRoot},
-                 [](const api::NodeRequest& /*request*/) { return std::string("{}\n"); }) {}
+  Api() : handler_(world_, world_.observer(), catalogue_, {kRoot}, api::answer_with_defaults) {}
 
   Answer ask(std::string_view method, std::string_view target, std::string_view body) {
     const std::string text = std::string(method) + " " + std::string(target) +
