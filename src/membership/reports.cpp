@@ -31,6 +31,24 @@ Reports::Reports(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<GetReport>([this](const GetReport&) { return own(); });
 }
 
+// A node that has left while it was away could not compare its copies with the remaining ones. If
+// each shard has only one, that is read before the node may be removed: its damage may be unnoticed,
+// or forgotten since a restart.
+bool Reports::reads_sole_copies() {
+  const placement::Registry& registry = parts_.registry.get();
+  const auto leaves_while_away = [&](const auto& each) {
+    return each.second.state == placement::NodeRecord::State::kDraining &&
+           each.first != parts_.config.id && !parts_.nodes.connected(each.first);
+  };
+  if (registry.copies() > 1 || std::ranges::none_of(registry.nodes, leaves_while_away)) {
+    awaited_scrub_ = 0;
+    return false;
+  }
+  replica::Scrub& scrub = parts_.replicas.scrub();
+  if (awaited_scrub_ == 0) awaited_scrub_ = scrub.begin();
+  return scrub.last().number < awaited_scrub_;
+}
+
 NodeReport Reports::own() {
   const auto leads = [](const replica::Group& group) {
     return group.core().role() == raft::Role::kLeader && !group.core().state_lost();
@@ -46,6 +64,8 @@ NodeReport Reports::own() {
     if (!bytes) continue;
     histories_[static_cast<uint32_t>(id.value())].note(clock.now(), bytes->local - bytes->striped);
   }
+  // Before the question for damage, which may yield, and must see all that the scrub has found.
+  const bool is_reading = reads_sole_copies();
   const bool has_damage = parts_.replicas.repair().has_damage();
   parts_.replicas.refresh_coding_report();
   // No wait from here on, so that the members are those of this version.
@@ -73,7 +93,7 @@ NodeReport Reports::own() {
   out.stray_shards = static_cast<uint32_t>(parts_.replicas.shards_with_unproven_files());
   const replica::MissingBodies::Summary missing = parts_.replicas.missing_bodies();
   out.lost_bodies = missing.lost;
-  out.looks_for_bodies = missing.fetching();
+  out.looks_for_bodies = missing.fetching() || is_reading;
   // A node that is to be removed may have the last intact copy of what is damaged here.
   out.awaited_bodies = missing.away + missing.overdue + (has_damage ? 1 : 0);
   for (const NodeId peer : parts_.nodes.connected_peers())

@@ -34,8 +34,11 @@ class Reports {
     LogIndex applied = {};  // before it was measured
   };
 
+  bool reads_sole_copies();
+
   const Parts parts_;
-  std::map<uint32_t, Size> sizes_;                        // of shards
+  uint64_t awaited_scrub_ = 0;      // its number; 0: reads_sole_copies() has begun none
+  std::map<uint32_t, Size> sizes_;  // of shards
   std::map<uint32_t, placement::SizeHistory> histories_;  // of those that this node has led
   std::bitset<8> busy_;                                   // at the last reports
 };

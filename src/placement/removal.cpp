@@ -54,8 +54,11 @@ std::string why_node_stays(const Registry& registry, const Holdings& holdings, N
   if (holdings.lost_bodies == 0) {
     return fmt::format(
         "{} shards have not said whether they lack bodies that node {} may have: each "
-        "needs a leader, and time to check",
-        holdings.unchecked_shards, id);
+        "needs a leader, and time to check{}",
+        holdings.unchecked_shards, id,
+        registry.copies() == 1
+            ? ". With one copy, its node reads all data first, unless you start that node"
+            : "");
   }
   return fmt::format(
       "some objects cannot be read, and {0} may have their bytes: {1}. Only if that is impossible, "
