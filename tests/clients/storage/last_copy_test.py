@@ -154,6 +154,32 @@ class UnnoticedDamage(WithDrives):
         self.read_all()
         self.done()
 
+    def test_an_absent_node_stays_if_the_only_other_copy_is_damaged(self) -> None:
+        self.start(World(1, QUICK | SMALL_CHUNKS | {"cluster.shards": "1"}, tls=False))
+        (first,) = self.world.nodes
+        self.put(*SIZES)
+        second = join(self.world.cluster, first)
+        await_rest(first, 2)
+        wait_until("the second node has the bodies", lambda: len(body_files(f"{second.data}/node-1")) == len(SIZES))
+        self.stop(second)
+        with body_files(first.data)[0].open("r+b") as file:
+            byte = file.read(1)[0]
+            file.seek(0)
+            file.write(bytes([byte ^ 1]))
+        admin(first, "replicas", 1, "--no-wait")
+        admin(first, "drain", 2, "--no-wait")
+
+        def names_the_damage() -> bool:
+            refused = admin(first, "remove", 2, check=False)
+            self.assertNotEqual(refused.returncode, 0, refused.stdout)
+            return "some objects cannot be read" in refused.stderr
+
+        wait_until("the removal is refused for the damage", names_the_damage)
+        self.start_again(second)
+        admin(first, "drain", 2)
+        self.read_all()
+        self.done()
+
 
 class DeletedFromOutside(WithDrives):
     def test_the_cost_of_a_drive_counts_fragments_that_have_just_gone_elsewhere(self) -> None:
