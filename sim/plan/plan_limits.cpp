@@ -21,8 +21,10 @@ bool has_sane_numbers(const Plan& plan, const Fault& fault) {
   const int64_t max_d = fault.kind == FaultKind::kDriveError
                             ? static_cast<int64_t>(DriveErrorForm::kNoDescriptors)
                             : kDay;
+  const int64_t max_c =
+      fault.kind == FaultKind::kReadError ? static_cast<int64_t>(ReadErrorForm::kForbidden) : kDay;
   return fault.at_ms <= plan.duration_ms && within(fault.b, min, kDay) &&
-         within(fault.c, min, kDay) && within(fault.d, 0, max_d);
+         within(fault.c, min, max_c) && within(fault.d, 0, max_d);
 }
 
 bool sane(const Plan& plan, const Fault& fault) {
@@ -31,8 +33,6 @@ bool sane(const Plan& plan, const Fault& fault) {
   switch (fault.kind) {
     case FaultKind::kClock:
       return node(fault.a) && within(fault.c, -100'000, 100'000);
-    case FaultKind::kReadError:
-      return node(fault.a) && fault.c <= static_cast<int64_t>(ReadErrorForm::kForbidden);
     case FaultKind::kSlowDisk:
     case FaultKind::kClog:
       return node(fault.a) && fault.b >= 1;
@@ -44,6 +44,7 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kRestart:
     case FaultKind::kPause:
     case FaultKind::kSlowCpu:
+    case FaultKind::kReadError:
     case FaultKind::kWriteError:
     case FaultKind::kSyncError:
     case FaultKind::kFull:

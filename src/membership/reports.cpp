@@ -32,8 +32,8 @@ Reports::Reports(const Parts& parts) : parts_(parts) {
 }
 
 // A node that has left while it was away could not compare its copies with the remaining ones. If
-// each shard has only one, that is read before the node may be removed: its damage may be unnoticed,
-// or forgotten since a restart.
+// each shard has only one, that is read before the node may be removed: its damage may be
+// unnoticed, or forgotten since a restart.
 bool Reports::reads_sole_copies() {
   const placement::Registry& registry = parts_.registry.get();
   const auto leaves_while_away = [&](const auto& each) {

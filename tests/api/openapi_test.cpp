@@ -1,5 +1,5 @@
-// The OpenAPI document: routes and descriptions must agree. tests/clients/api/openapi_test.py compares
-// the document with real responses.
+// The OpenAPI document: routes and descriptions must agree. tests/clients/api/openapi_test.py
+// compares the document with real responses.
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
