@@ -105,7 +105,7 @@ bool Cluster::has_begun() const {
 bool Cluster::takes_commands(uint32_t node) const {
   const Slot& slot = *slots_.at(node - 1);
   return slot.machine.running() && takes_part(node) && !slot.told_to_stop &&
-         !slot.node->parts().failed.cancelled();
+         slot.node->parts().admin && !slot.node->parts().failed.cancelled();
 }
 
 // As an operator would, who tries another member after a failure.
