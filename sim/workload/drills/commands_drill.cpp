@@ -95,7 +95,9 @@ class CommandsDrill {
     // Two nodes whose shards have one voter each may shrink to one.
     placement::Registry without = before_;
     without.nodes.at(NodeId(drained)).state = placement::NodeRecord::State::kDraining;
-    if (active.size() <= std::max(without.copies(), nodes_for(before_.coding.scheme.data)))
+    // Just after the copies were raised, only shard 0 may have that many, and it keeps them.
+    const size_t copies = std::min<size_t>(without.copies_of(0), without.factor);
+    if (active.size() <= std::max(copies, nodes_for(before_.coding.scheme.data)))
       return client_.expect_api(409, node_, "POST", target);
     const boost::json::value answer = client_.json(node_, "POST", target);
     for (const boost::json::value& node : answer.at("nodes").as_array()) {
