@@ -45,7 +45,9 @@ bool Reports::reads_sole_copies() {
     return false;
   }
   replica::Scrub& scrub = parts_.replicas.scrub();
-  if (awaited_scrub_ == 0) awaited_scrub_ = scrub.begin();
+  // A file whose drive did not answer may be the damaged one.
+  const bool has_skipped = scrub.last().number >= awaited_scrub_ && scrub.last().unread > 0;
+  if (awaited_scrub_ == 0 || has_skipped) awaited_scrub_ = scrub.begin();
   return scrub.last().number < awaited_scrub_;
 }
 

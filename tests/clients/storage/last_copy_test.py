@@ -169,12 +169,14 @@ class UnnoticedDamage(WithDrives):
         admin(first, "replicas", 1, "--no-wait")
         admin(first, "drain", 2, "--no-wait")
 
-        def names_the_damage() -> bool:
+        # If the damage is found early, the node even keeps its replica, so the reasons differ.
+        def stays_while_damage_is_known() -> bool:
+            is_known = "large bodies wait for node 2" in " ".join(view(first)["warnings"])
             refused = admin(first, "remove", 2, check=False)
             self.assertNotEqual(refused.returncode, 0, refused.stdout)
-            return "some objects cannot be read" in refused.stderr
+            return is_known
 
-        wait_until("the removal is refused for the damage", names_the_damage)
+        wait_until("the damage is found", stays_while_damage_is_known)
         self.start_again(second)
         admin(first, "drain", 2)
         self.read_all()
