@@ -31,16 +31,18 @@ Reports::Reports(const Parts& parts) : parts_(parts) {
   parts.nodes.serve<GetReport>([this](const GetReport&) { return own(); });
 }
 
-// A node that has left while it was away could not compare its copies with the remaining ones. If
-// each shard has only one, that is read before the node may be removed: its damage may be
-// unnoticed, or forgotten since a restart.
+// A leaving node cannot compare its copies with the remaining ones while it or its drive is away.
+// If each shard has only one, that is read before such a node may be removed: its damage may be
+// unnoticed, or forgotten since a restart. Only the remover learns that a connected node is silent
+// or lacks a drive, so this also begins for each node that has no replica left.
 bool Reports::reads_sole_copies() {
   const placement::Registry& registry = parts_.registry.get();
-  const auto leaves_while_away = [&](const auto& each) {
+  const auto may_be_removed = [&](const auto& each) {
     return each.second.state == placement::NodeRecord::State::kDraining &&
-           each.first != parts_.config.id && !parts_.nodes.connected(each.first);
+           each.first != parts_.config.id &&
+           (!parts_.nodes.connected(each.first) || registry.shards_held_by(each.first) == 0);
   };
-  if (registry.copies() > 1 || std::ranges::none_of(registry.nodes, leaves_while_away)) {
+  if (registry.copies() > 1 || std::ranges::none_of(registry.nodes, may_be_removed)) {
     awaited_scrub_ = 0;
     return false;
   }
