@@ -32,7 +32,7 @@ RARE = {
     "replication.failed", "replication.gap", "replication.top_restored", "replication.deleted_during_copy",
     "replication.doubt_checked", "buggify.remote.few_doubts", "site.lost_without_feed",
     "replication.rechecked", "files.faulty", "files.restored", "sim.file_returned",
-    "sim.file_forbidden", "sim.no_socket", "sim.open_failed",
+    "bucket.step_of_earlier_epoch", "sim.file_forbidden", "sim.no_socket", "sim.open_failed",
     "sim.fragment_cut_short", "drives.failed_drive_read", "disk.hangs",
     # No seed is known to reach these two; only tests/clients/sites/site_forks_test.py tests them.
     "site.body_of_other_site", "site.rights_outdated",

@@ -36,7 +36,7 @@ Router::Parts::Parts(store::Store& store, Runtime& node_runtime, observe::Observ
       pins(runtime, origin.node, settings.watch),
       backup_reads(runtime.clock(), settings.reader_patience),
       restore_drafts(runtime.clock(), pins, settings.draft_patience),
-      buckets(runtime, observer, shards, settings),
+      buckets(runtime, observer, shards, settings, &site.known()),
       users(runtime, observer, shards, settings.users, settings.watch),
       quotas(runtime, observer, shards, buckets, users),
       encryptor(runtime, store, settings.ring, settings.key_server, settings.encrypts, levels),

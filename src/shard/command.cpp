@@ -183,14 +183,17 @@ struct Authored {
   T& payload;
   Author& author;
   TimeDoubt& doubt;
+  uint64_t& site_epoch;
 };
 template <typename A, typename T>
 void fields(A& a, Authored<T>& v) {
   constexpr uint8_t kAuthor = 100;  // beyond the added fields of payloads
   constexpr uint8_t kDoubt = 101;
+  constexpr uint8_t kSiteEpoch = 102;
   fields(a, v.payload);
   a.added(kAuthor, v.author, kChangeFeeds);
   a.added(kDoubt, v.doubt, kTimeBounds);
+  a.added(kSiteEpoch, v.site_epoch, kStepsOfOneEpoch);
 }
 
 constexpr uint8_t kHasLevel = 0x80;
@@ -215,7 +218,7 @@ Status decode_payload(uint8_t kind, Decoder& decoder, Command& out) {
     if constexpr (kIsRetired<T>) {
       return unknown();
     } else {
-      Authored<T> authored{payload, out.author, out.doubt};
+      Authored<T> authored{payload, out.author, out.doubt, out.site_epoch};
       fields(decoder, authored);
       return decoder.finish(authored, "command");
     }
@@ -343,12 +346,14 @@ std::optional<size_t> encode_without(std::string_view left_out, const Command& c
   WallTime log_time = command.log_time;
   Session session = command.session;
   TimeDoubt doubt = command.doubt;
+  uint64_t site_epoch = command.site_epoch;
   encoder(log_time);
   fields(encoder, session);
   DRUMLIN_CHECK_EQ(out.size(), kFixedBytes);  // stamp() and chunks_in() use fixed offsets
   command.payload.visit([&](const auto& payload) {
     using T = std::decay_t<decltype(payload)>;
-    Authored<T> authored{const_cast<T&>(payload), const_cast<Author&>(command.author), doubt};
+    Authored<T> authored{const_cast<T&>(payload), const_cast<Author&>(command.author), doubt,
+                         site_epoch};
     fields(encoder, authored);
   });
   encoder.finish();

@@ -360,6 +360,9 @@ struct Command {
   // Not encoded. For encode_around_body(): a body in the payload is a view of exactly these bytes.
   Blob body = {};
   TimeDoubt doubt = {};  // of the leader, about `log_time`
+  // For a step of a bucket's change: ShardSite::epoch from before the record that calls for it was
+  // read. A fail-back may have given that record up since. Epochs up to 1 are written as 0.
+  uint64_t site_epoch = 0;
 };
 Command command_of(Payload payload, Session session = Session(), WallTime log_time = WallTime());
 

@@ -116,6 +116,7 @@ inline constexpr uint32_t kReceipts = 27;            // replica/chunks/receipts.
 inline constexpr uint32_t kOutcomesOnDisk = 27;      // deduplication/outcomes.h
 inline constexpr uint32_t kUncountedInternals = 27;  // namespaces, in an owner's limit of buckets
 inline constexpr uint32_t kTimeBounds = 28;          // time/log_time.h
+inline constexpr uint32_t kStepsOfOneEpoch = 28;     // Command::site_epoch
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -186,6 +186,8 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   }
   if (!role_admits(state.site, state.level, command.payload))
     return encode(Reply{.code = Code::kReadOnly, .message = {}, .bucket = {}});
+  if (is_step_of_earlier_epoch(state.site, state.level, command))
+    return encode(Reply{.code = Code::kUnavailable, .message = {}, .bucket = {}});
   const bool obeys = obeys_locks(command.payload, state.level);
   if (!locks_.free() && obeys && locks_.refuse(claims_of(command.payload))) {
     const auto* const prepare = get_if<Prepare>(&command.payload);

@@ -305,6 +305,8 @@ struct BucketRecord {
   uint64_t owner = 0;  // a user's id; 0: root. The same for the whole of an incarnation
   // What was set of the bucket, by name: "versioning", "policy", ... Each change is a new epoch.
   Pairs configuration = {};
+  // Not encoded. The site's epoch that a router knew before it got this: see Command::site_epoch.
+  uint64_t site_epoch = 0;
 
   // Empty: it is not set.
   std::string_view setting(std::string_view item) const {

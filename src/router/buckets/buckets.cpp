@@ -107,8 +107,11 @@ bool is_declaration(const store::Configure& request) {
 }
 
 Result<Reply> Buckets::write(uint32_t shard, shard::Command& command, Instant deadline) {
-  return retry_while_full(runtime_, nullptr, deadline,
-                          [&] { return shards_.write(shard, command, deadline); });
+  const uint64_t epoch = site_epoch();
+  Result<Reply> reply = retry_while_full(runtime_, nullptr, deadline,
+                                         [&] { return shards_.write(shard, command, deadline); });
+  if (reply.ok() && reply->bucket) reply->bucket->site_epoch = epoch;
+  return reply;
 }
 
 Result<Reply> Buckets::catalogue(shard::Command command, Instant deadline) {
@@ -116,9 +119,20 @@ Result<Reply> Buckets::catalogue(shard::Command command, Instant deadline) {
 }
 
 // A step that any driver may repeat at any time.
-Result<Reply> Buckets::take_step(uint32_t shard, shard::Command command, Instant deadline) {
+Result<Reply> Buckets::take_step(const BucketRecord& bucket, uint32_t shard, shard::Command command,
+                                 Instant deadline) {
+  command.site_epoch = bucket.site_epoch > 1 ? bucket.site_epoch : 0;
   repeat_late(shard, command);
-  return write(shard, command, deadline);
+  Result<Reply> reply = write(shard, command, deadline);
+  // The shard is below the level kStepsOfOneEpoch.
+  if (reply.is(Code::kUnsupported) && std::exchange(command.site_epoch, 0) != 0)
+    reply = write(shard, command, deadline);
+  if (!reply.ok() || reply->code != Code::kUnavailable) return reply;
+  runtime_.probe("bucket.step_of_earlier_epoch");
+  // The next driver must read the record again.
+  forget(bucket.name);
+  all_stamp_.reset();
+  return Status(Code::kUnavailable, "the sites have changed roles during a change of the bucket");
 }
 
 // Simulates a driver that was held up for seconds before this step.
@@ -162,9 +176,11 @@ Result<BucketRecord> Buckets::record(std::string_view name, Instant deadline) {
   replica::QueryRequest request;
   request.shard = kCatalogue;
   request.query = shard::encode_query(shard::GetBucket{std::string(name)});
+  const uint64_t epoch = site_epoch();
   DRUMLIN_ASSIGN(const auto answer, shards_.read(std::move(request), deadline));
-  DRUMLIN_ASSIGN(const auto reply, shard::decode_get_bucket_reply(answer.reply));
+  DRUMLIN_ASSIGN(auto reply, shard::decode_get_bucket_reply(answer.reply));
   if (!reply.record) return no_such_bucket(name);
+  reply.record->site_epoch = epoch;
   return *reply.record;
 }
 
@@ -221,8 +237,11 @@ Result<shard::ListBucketsReply> Buckets::page(shard::ListBuckets query, Instant 
   replica::QueryRequest request;
   request.shard = kCatalogue;
   request.query = shard::encode_query(query);
+  const uint64_t epoch = site_epoch();
   DRUMLIN_ASSIGN(const auto answer, shards_.read(std::move(request), deadline));
   DRUMLIN_ASSIGN(auto reply, shard::decode_list_buckets_reply(answer.reply));
+  for (BucketRecord& bucket : reply.records)
+    bucket.site_epoch = epoch;
   // Otherwise the next page might be the same again.
   if (reply.more && reply.next <= query.after) {
     return Status(Code::kCorrupt, "a page of buckets leads nowhere");
@@ -362,7 +381,7 @@ Status Buckets::create(std::string_view name, const Call& call, uint32_t partiti
 
 Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline, bool renewed) {
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
-                   return take_step(shard,
+                   return take_step(bucket, shard,
                                     command_of(shard::InstallRow{
                                         bucket.name, bucket.incarnation, bucket.epoch,
                                         shard::is_namespace(bucket.name), bucket.versioning()}),
@@ -383,7 +402,7 @@ Status Buckets::finish_create(const BucketRecord& bucket, Instant deadline, bool
         now.ok() && now->state == BucketState::kCreating && now->incarnation == bucket.incarnation;
   }
   const shard::ActivateBucket activate{bucket.name, bucket.incarnation, renews};
-  DRUMLIN_ASSIGN(const Reply active, take_step(kCatalogue, command_of(activate), deadline));
+  DRUMLIN_ASSIGN(const Reply active, take_step(bucket, kCatalogue, command_of(activate), deadline));
   // Another driver may have renewed it, too.
   if (active.bucket && active.bucket->state == BucketState::kCreating &&
       active.bucket->created == bucket.created) {
@@ -505,10 +524,10 @@ Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
   const auto closed = each_partition(bucket, [&](uint32_t shard) {
     shard::CloseRowIfEmpty close{{bucket.name, bucket.incarnation, bucket.epoch},
                                  remotes_with_deletes(bucket)};
-    Result<Reply> reply = take_step(shard, command_of(close), deadline);
+    Result<Reply> reply = take_step(bucket, shard, command_of(close), deadline);
     if (!reply.is(Code::kUnsupported) || close.awaited.empty()) return reply;
     close.awaited.clear();  // the shard is below the level kAwaitedDeletes
-    return take_step(shard, command_of(close), deadline);
+    return take_step(bucket, shard, command_of(close), deadline);
   });
   bool all_closed = true;
   bool is_empty = true;
@@ -528,7 +547,7 @@ Status Buckets::close_and_decide(const BucketRecord& bucket, Instant deadline) {
   // Waiting for an unreachable partition may have used up the time.
   const Instant until = failed.ok() ? deadline : std::max(deadline, after(runtime_.clock(), 1s));
   DRUMLIN_ASSIGN(const Reply decided,
-                 take_step(kCatalogue,
+                 take_step(bucket, kCatalogue,
                            command_of(shard::DecideDelete{bucket.name, bucket.incarnation,
                                                           bucket.epoch, all_closed}),
                            until));
@@ -563,7 +582,7 @@ Status Buckets::finish_remove(const BucketRecord& bucket, Instant deadline) {
   forget(bucket.name);
   DRUMLIN_ASSIGN(const auto rows, on_each_partition(bucket, [&](uint32_t shard) {
                    return take_step(
-                       shard,
+                       bucket, shard,
                        command_of(shard::RemoveRow{bucket.name, bucket.incarnation, bucket.epoch}),
                        deadline);
                  }));
@@ -572,8 +591,8 @@ Status Buckets::finish_remove(const BucketRecord& bucket, Instant deadline) {
   }
   DRUMLIN_ASSIGN(
       const Reply gone,
-      take_step(kCatalogue, command_of(shard::FinishRemove{bucket.name, bucket.incarnation}),
-                deadline));
+      take_step(bucket, kCatalogue,
+                command_of(shard::FinishRemove{bucket.name, bucket.incarnation}), deadline));
   if (gone.code == Code::kNotFound || gone.code == Code::kAborted) return {};  // by another driver
   return status_of(gone);
 }
@@ -584,7 +603,7 @@ Result<Reply> Buckets::reopen_row(const BucketRecord& bucket, uint32_t shard, In
                            shard::retention_in(bucket.setting(shard::kObjectLockItem)),
                            shard::feed_until(bucket.setting(shard::kFeedItem)),
                            shard::consumers_of(bucket), shard::indexes_of(bucket)}};
-  return take_step(shard, command_of(std::move(reopen)), deadline);
+  return take_step(bucket, shard, command_of(std::move(reopen)), deadline);
 }
 
 Status Buckets::finish_reopen(const BucketRecord& bucket, Instant deadline) {
@@ -596,7 +615,7 @@ Status Buckets::finish_reopen(const BucketRecord& bucket, Instant deadline) {
   }
   DRUMLIN_ASSIGN(
       const Reply active,
-      take_step(kCatalogue,
+      take_step(bucket, kCatalogue,
                 command_of(shard::FinishReopen{bucket.name, bucket.incarnation, bucket.epoch}),
                 deadline));
   if (active.code == Code::kNotFound || active.code == Code::kAborted) return {};

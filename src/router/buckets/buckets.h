@@ -11,7 +11,8 @@
 //
 // Every step is idempotent and has (incarnation, epoch), so any driver may repeat any step: the
 // original caller, another caller that finds the change unfinished, or sweep() on another node.
-// Only the catalogue record has the decision.
+// Only the catalogue record has the decision. A fail-back takes the catalogue back, so a step also
+// has the site's epoch in which its record was read, and a shard in a later epoch refuses it.
 #pragma once
 
 #include <functional>
@@ -28,6 +29,7 @@
 #include "router/settings.h"
 #include "router/shard_client.h"
 #include "shard/query.h"
+#include "shard/site/record.h"
 #include "store/objects.h"
 
 namespace drumlin::router {
@@ -40,8 +42,10 @@ bool visible(shard::BucketState state);
 
 class Buckets {
  public:
-  Buckets(Runtime& runtime, observe::Observer observer, ShardClient& shards, Settings settings = {})
-      : runtime_(runtime), observer_(observer), shards_(shards), settings_(settings) {}
+  // `site`: as SiteGate::known(), which must outlive it; null: there is no second site.
+  Buckets(Runtime& runtime, observe::Observer observer, ShardClient& shards, Settings settings = {},
+          const shard::SiteView* site = nullptr)
+      : runtime_(runtime), observer_(observer), shards_(shards), settings_(settings), site_(site) {}
 
   // As the requests of store/objects.h. All yield.
   Status create(std::string_view name, const store::Call& call, uint32_t partitions = 0,
@@ -97,12 +101,14 @@ class Buckets {
 
  private:
   using Step = std::function<Result<shard::Reply>(uint32_t shard)>;
+  uint64_t site_epoch() const { return site_ == nullptr ? 0 : site_->record.epoch; }
   Result<shard::BucketRecord> record(std::string_view name, Instant deadline);
   Result<shard::ListBucketsReply> page(shard::ListBuckets query, Instant deadline);
   Result<std::vector<shard::BucketRecord>> half_done(Instant deadline);
   Result<shard::Reply> write(uint32_t shard, shard::Command& command, Instant deadline);
   Result<shard::Reply> catalogue(shard::Command command, Instant deadline);
-  Result<shard::Reply> take_step(uint32_t shard, shard::Command command, Instant deadline);
+  Result<shard::Reply> take_step(const shard::BucketRecord& bucket, uint32_t shard,
+                                 shard::Command command, Instant deadline);
   void repeat_late(uint32_t shard, const shard::Command& command);
   std::vector<Result<shard::Reply>> each_partition(const shard::BucketRecord& bucket,
                                                    const Step& step);
@@ -124,6 +130,7 @@ class Buckets {
   observe::Observer observer_;
   ShardClient& shards_;
   Settings settings_;
+  const shard::SiteView* site_;
   Guarded<std::map<std::string, std::shared_ptr<const shard::BucketRecord>, std::less<>>> known_;
   Records all_;
   std::optional<uint64_t> all_stamp_;  // as shard::RecordsStamp, from before `all_` was read

@@ -177,6 +177,15 @@ bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload) 
   });
 }
 
+bool is_step_of_earlier_epoch(const ShardSite& site, uint32_t level, const Command& command) {
+  if (level < kStepsOfOneEpoch || !site.has_changed_hands() || command.site_epoch >= site.epoch)
+    return false;
+  return command.payload.visit([]<typename T>(const T& /*payload*/) {
+    return std::is_base_of_v<InstallRow, T> ||
+           kIsOneOf<T, ActivateBucket, DecideDelete, FinishRemove, FinishReopen>;
+  });
+}
+
 Result<Reply> apply(Context& c, const SetSite& set) {
   ShardSite& site = c.state.site;
   if (set.revision < site.revision) return refused(Detail::kNone);

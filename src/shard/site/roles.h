@@ -16,6 +16,10 @@ namespace drumlin::shard {
 // A fenced site also admits those that take rights away.
 bool role_admits(const ShardSite& site, uint32_t level, const Payload& payload);
 
+// Whether the command is a step of a bucket's change from before the last change of the primary.
+// Steps are safe to repeat only while the catalogue does not go back, as it does in a fail-back.
+bool is_step_of_earlier_epoch(const ShardSite& site, uint32_t level, const Command& command);
+
 inline bool is_standby_at(const Context& c, uint64_t revision) {
   return c.state.site.role == SiteRole::kStandby && c.state.site.revision == revision;
 }

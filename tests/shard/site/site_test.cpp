@@ -188,6 +188,20 @@ TEST_F(TwoSites, ShardsRefuseWritesByThemselves) {
   }
 }
 
+TEST_F(TwoSites, AStepOfABucketIsRefusedAfterItsSiteHasChangedRoles) {
+  primary_.run(put("a", ""));
+  primary_.run(SetSite{kRevision + 1, SiteRole::kPrimary, kFirstEpoch + 2, 0});
+  // A fail-back has given this creation up, and has brought the former bucket back.
+  Command late = command_of(InstallRow{"b", kIncarnation + 1, 1});
+  for (const uint64_t epoch : {uint64_t{0}, kFirstEpoch + 1}) {
+    late.site_epoch = epoch;
+    EXPECT_EQ(primary_.apply(late).code, Code::kUnavailable) << epoch;
+    EXPECT_TRUE(primary_.get("a").object) << epoch;
+  }
+  late.site_epoch = kFirstEpoch + 2;
+  EXPECT_EQ(primary_.apply(late).code, Code::kOk);
+}
+
 TEST(SiteRoles, AFrozenShardVotesForNoTransactionEvenIfItOnlyChecksThere) {
   Prepare prepare;
   prepare.operations.emplace_back().kind = Operation::Kind::kCheck;
