@@ -158,9 +158,12 @@ Status EnvironmentFaults::meet_trap(uint32_t node, const IoCall& call) {
     if (uint64_t& left = trap->second.left[kOpen]; left > 0 && --left == 0) {
       world_.counters().both("read_error");
       world_.chaos().reached("sim.open_failed");
-      return trap->second.of_opens == ReadErrorForm::kForbidden
-                 ? Status(Code::kPermissionDenied, "permission denied")
-                 : Status(Code::kExhausted, "too many open files");
+      if (trap->second.of_opens != ReadErrorForm::kForbidden)
+        return {Code::kExhausted, "too many open files"};
+      // The node must get such a value from the others, as it does a damaged one.
+      if (call.path.starts_with("segments/") || call.path.starts_with("bodies/"))
+        cluster_.raft().damaged(NodeId(node));
+      return {Code::kPermissionDenied, "permission denied"};
     }
   }
   size_t kind = 0;

@@ -140,8 +140,10 @@ void Buckets::repeat_late(uint32_t shard, const shard::Command& command) {
   const Instant now = runtime_.clock().now();
   if (late_ && late_->due <= now) {
     runtime_.spawn("late step", [this, late = std::move(*late_)] {
-      (void)shards_.write(late.shard, shard::decode_command(late.command).value(),
-                          after(runtime_.clock(), 1s));
+      const auto reply = shards_.write(late.shard, shard::decode_command(late.command).value(),
+                                       after(runtime_.clock(), 1s));
+      if (reply.ok() && reply->code == Code::kUnavailable)
+        runtime_.probe("bucket.step_of_earlier_epoch");
     });
     late_.reset();
   }
