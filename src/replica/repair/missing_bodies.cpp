@@ -6,14 +6,18 @@ namespace drumlin::replica {
 
 const MissingBodies::Shard& MissingBodies::of(uint32_t shard) const {
   static const Shard kComplete;
-  const auto found = shards_.find(shard);
-  return found == shards_.end() ? kComplete : found->second;
+  return shard < shards_.size() ? shards_[shard] : kComplete;
+}
+
+MissingBodies::Shard& MissingBodies::add(uint32_t shard) {
+  if (shard >= shards_.size()) shards_.resize(shard + 1);
+  return shards_[shard];
 }
 
 void MissingBodies::insert(Entry entry) {
   const Body& body = entry.body;
   const uint64_t number = body.row.number;
-  Shard& shard = shards_[body.shard];
+  Shard& shard = add(body.shard);
   shard.by_state.at(static_cast<size_t>(body.state)).insert(number);
   if (body.state < State::kDeferred) shard.obtainable.insert(body.entry);
   if (body.state != State::kArriving) shard.since.insert(entry.since);
@@ -50,7 +54,7 @@ MissingBodies::Summary MissingBodies::summary_of_files() const {
 
 MissingBodies::Summary MissingBodies::summary() const {
   Summary out = summary_of_files();
-  for (const auto& [number, shard] : shards_)
+  for (const Shard& shard : shards_)
     add_to(out, shard);
   return out;
 }
@@ -76,7 +80,7 @@ const std::set<uint64_t>& MissingBodies::in_state(uint32_t shard, State state) c
 }
 
 void MissingBodies::doubt(uint32_t number, bool unknown) {
-  Shard& shard = shards_[number];
+  Shard& shard = add(number);
   // Reads of one missing chunk must not keep each census from counting.
   if (unknown || !shard.uncounted) ++shard.doubts;
   shard.uncounted = true;
@@ -84,7 +88,7 @@ void MissingBodies::doubt(uint32_t number, bool unknown) {
 }
 
 void MissingBodies::counted(uint32_t number, uint64_t doubts) {
-  Shard& shard = shards_[number];
+  Shard& shard = add(number);
   if (shard.doubts == doubts) shard.uncounted = shard.unknown = false;
 }
 
@@ -110,9 +114,9 @@ void MissingBodies::reschedule(uint32_t shard, uint64_t body, State state, Insta
 }
 
 void MissingBodies::end_arrivals(Instant before) {
-  for (const auto& [number, shard] : shards_) {
+  for (uint32_t number = 0; number < shards_.size(); ++number) {
     for (const uint64_t body : std::set(in_state(number, State::kArriving))) {
-      const Entry& entry = shard.entries.at(body);
+      const Entry& entry = shards_[number].entries.at(body);
       if (entry.since < before) reschedule(number, body, State::kWanted, entry.body.due);
     }
   }

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -115,12 +116,13 @@ class MissingBodies {
     bool unknown = false;
   };
   const Shard& of(uint32_t shard) const;
+  Shard& add(uint32_t shard);  // unless it is there
   void insert(Entry entry);
   std::optional<Entry> extract(uint32_t shard, uint64_t body);
   Summary summary_of_files() const;
   static void add_to(Summary& out, const Shard& shard);
 
-  std::map<uint32_t, Shard> shards_;
+  std::deque<Shard> shards_;  // by number, because each Raft message looks one up
   FaultyFiles files_;
   std::set<std::tuple<Instant, uint32_t, uint64_t>> by_time_;  // of those that are not busy
 };
