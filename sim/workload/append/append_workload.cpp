@@ -227,8 +227,11 @@ void AppendWorkload::prune(Client& client) {
 }
 
 void AppendWorkload::restore(Client& client) {
-  while (!save(client))
+  while (!save(client)) {
+    // A backup needs a feature level, and that waits until all founders have been up together.
+    if (plan_.early != 0 && plan_.old_nodes == 0 && !cluster_.serves_all_features()) return;
     (void)client.runtime.sleep_for(kPause);
+  }
   MemoryMedium medium(files_, [] { return false; });
   if (client.rng.chance(1, 2)) prune(client);
   backup::Node node = backup_node(client.runtime, client.rng, cluster_, stopped_);
