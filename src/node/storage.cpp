@@ -99,6 +99,12 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   options.cached_rows = shard::is_worth_caching;
   options.write_buffer_bytes = config.kv_write_buffer_bytes;
   options.max_open_files = config.kv_max_open_files;
+  observe::Counter& skipped = metrics.counter(
+      "drumlin_store_rows_skipped_total",
+      "Removed or overwritten rows that scans of the key-value store have stepped over");
+  options.on_rows_skipped = [&skipped](uint64_t rows) {
+    skipped.Increment(static_cast<double>(rows));
+  };
   DRUMLIN_ASSIGN(const uint64_t reserve, reserve_on(disk, config));
   if (is_fitted_to(reserve))
     options.space.compaction_bytes = std::min(reserve / kPartForACompaction, kMostCompacted);

@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/concurrency/flag_lock.h"
+#include "kv/rocksdb/empty_ranges.h"
 #include "kv/rocksdb/manifest.h"
 #include "kv/rocksdb/pending_rows.h"
 #include "kv/rocksdb/row_cache.h"
@@ -167,36 +168,76 @@ class Waste {
   std::atomic<uint64_t> steps_ = 0;
 };
 
+// What the cursors of one store know about its dead rows.
+struct DeadRows {
+  Waste waste;
+  const std::function<void(uint64_t)> on_skipped;
+  EmptyRanges ranges = {};
+};
+
+// RocksDB's iterator stops after some tombstones. The cursor then jumps over the rest, if they are
+// known, and notes the range that it has found empty.
 class RocksCursor final : public Cursor {
  public:
-  RocksCursor(rocksdb::DB& db, std::shared_ptr<Failure> failure, Waste& waste,
+  // `horizon`: as EmptyRanges::horizon(), from before the snapshot of `options` or this call.
+  RocksCursor(rocksdb::DB& db, std::shared_ptr<Failure> failure, DeadRows& dead, uint64_t horizon,
               rocksdb::ReadOptions options, std::string_view lower, std::string_view upper)
       : failure_(std::move(failure)),
-        waste_(waste),
+        dead_(dead),
+        horizon_(horizon),
         lower_(lower),
         upper_(upper),
         lower_slice_(slice(lower_)),
         upper_slice_(slice(upper_)) {
     options.iterate_lower_bound = &lower_slice_;
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
+    options.max_skippable_internal_keys = EmptyRanges::kMinTombstones;
     it_.reset(db.NewIterator(options));
     seek(lower_);
   }
+  ~RocksCursor() override {
+    if (skipped_ > 0 && dead_.on_skipped) dead_.on_skipped(skipped_);
+  }
+  RocksCursor(const RocksCursor&) = delete;
+  RocksCursor& operator=(const RocksCursor&) = delete;
 
   bool valid() const override { return it_->Valid(); }
   void next() override {
     DRUMLIN_CHECK(valid());
     const uint64_t before = Waste::steps();
+    const uint64_t skips = skips_of_thread() + 1;  // RocksDB also counts the row that is left
+    from_.assign(view(it_->key())).push_back('\0');
     it_->Next();
-    if (const uint64_t steps = Waste::steps() - before; steps > 1) waste_.add(steps - 1);
+    if (const uint64_t steps = Waste::steps() - before; steps > 1) dead_.waste.add(steps - 1);
+    go_on_forward(skips);
   }
   void seek(std::string_view key) override {
-    it_->Seek(slice(std::max(key, std::string_view(lower_))));
+    const uint64_t skips = skips_of_thread();
+    from_ = std::max(key, std::string_view(lower_));
+    const auto empty = dead_.ranges.around(from_, horizon_);
+    it_->Seek(slice(empty ? empty->end : from_));
+    go_on_forward(skips);
   }
   void seek_before(std::string_view limit) override {
-    const auto at_limit = [&] { return it_->Valid() && view(it_->key()) == limit; };
-    if (!at_limit()) it_->SeekForPrev(slice(limit));
-    if (at_limit()) it_->Prev();
+    const uint64_t skips = skips_of_thread();
+    from_ = upper_.empty() ? limit : std::min(limit, std::string_view(upper_));
+    step_before(from_);
+    if (!has_stopped()) return count_skips(skips);
+    for (std::string at = from_; has_stopped();) {
+      // Without a known range, the key of the stop may still have a row.
+      std::string stop = stopped_at();
+      if (const auto range = dead_.ranges.around(stop, horizon_); range && range->begin < at) {
+        step_before(at = range->begin);
+      } else {
+        stop.push_back('\0');
+        DRUMLIN_CHECK_LT(stop, at);
+        step_before(at = std::move(stop));
+      }
+    }
+    count_skips(skips);
+    if (!it_->status().ok()) return;
+    dead_.ranges.found_empty({valid() ? std::string(key()) + '\0' : lower_, from_},
+                             skips_of_thread() - skips, horizon_);
   }
   std::string_view key() const override {
     DRUMLIN_CHECK(valid());
@@ -209,8 +250,50 @@ class RocksCursor final : public Cursor {
   Status status() const override { return failure_->seen(it_->status()); }
 
  private:
+  static uint64_t skips_of_thread() {
+    const rocksdb::PerfContext& counts = *rocksdb::get_perf_context();
+    return counts.internal_delete_skipped_count + counts.internal_key_skipped_count;
+  }
+  void count_skips(uint64_t before) { skipped_ += std::max(skips_of_thread(), before) - before; }
+  // A block that is not in the cache has the same code.
+  bool has_stopped() const {
+    if (it_->Valid()) return false;
+    const rocksdb::Status status = it_->status();
+    return status.IsIncomplete() && status.ToString().contains("Too many internal keys");
+  }
+  // RocksDB seeks past the versions of a key after eight of them, so each stop is at another key.
+  std::string stopped_at() const {
+    std::string key;
+    DRUMLIN_CHECK(it_->GetProperty("rocksdb.iterator.internal-key", &key).ok());
+    return key;
+  }
+  void step_before(std::string_view limit) {
+    const auto at_limit = [&] { return it_->Valid() && view(it_->key()) == limit; };
+    if (!at_limit()) it_->SeekForPrev(slice(limit));
+    if (at_limit()) it_->Prev();
+  }
+  // After a step that looks for the first row from `from_` on.
+  void go_on_forward(uint64_t skips) {
+    if (!has_stopped()) return count_skips(skips);
+    for (std::string at = from_; has_stopped();) {
+      std::string stop = stopped_at();
+      DRUMLIN_CHECK_GT(stop, at);
+      auto range = dead_.ranges.around(stop, horizon_);
+      at = range ? std::move(range->end) : std::move(stop);
+      it_->Seek(slice(at));
+    }
+    count_skips(skips);
+    if (!it_->status().ok()) return;
+    // A range without an end is not noted: requests always have one.
+    dead_.ranges.found_empty({from_, valid() ? std::string(key()) : upper_},
+                             skips_of_thread() - skips, horizon_);
+  }
+
   std::shared_ptr<Failure> failure_;
-  Waste& waste_;
+  DeadRows& dead_;
+  const uint64_t horizon_;
+  uint64_t skipped_ = 0;
+  std::string from_;  // where the last step began
   std::string lower_;
   std::string upper_;
   rocksdb::Slice lower_slice_;  // the iterator looks at these two
@@ -238,11 +321,12 @@ Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure,
 
 class RocksView final : public View {
  public:
-  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, Waste& waste, Access access)
+  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, DeadRows& dead, Access access)
       : db_(db),
         failure_(std::move(failure)),
-        waste_(waste),
+        dead_(dead),
         access_(access),
+        horizon_(dead.ranges.horizon()),
         snapshot_(db.GetSnapshot()) {}
   ~RocksView() override { db_.ReleaseSnapshot(snapshot_); }
   RocksView(const RocksView&) = delete;
@@ -252,15 +336,16 @@ class RocksView final : public View {
     return read(db_, *failure_, read_options(access_, snapshot_), key);
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<RocksCursor>(db_, failure_, waste_, read_options(access_, snapshot_),
-                                         lower, upper);
+    return std::make_unique<RocksCursor>(db_, failure_, dead_, horizon_,
+                                         read_options(access_, snapshot_), lower, upper);
   }
 
  private:
   rocksdb::DB& db_;
   std::shared_ptr<Failure> failure_;
-  Waste& waste_;
+  DeadRows& dead_;
   Access access_;
+  const uint64_t horizon_;  // before the snapshot
   const rocksdb::Snapshot* snapshot_;
 };
 
@@ -275,7 +360,7 @@ class RocksKv final : public Kv, private Upkeep {
         path_(options.path),
         rows_(options.row_cache_bytes, options.cached_rows),
         pending_(options.write_buffer_bytes / kTablesPerWriteBuffer),
-        waste_(db_->GetOptions().write_buffer_size),
+        dead_{Waste(db_->GetOptions().write_buffer_size), options.on_rows_skipped},
         space_(*db_, options) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
@@ -287,15 +372,16 @@ class RocksKv final : public Kv, private Upkeep {
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
     std::unique_ptr<Cursor> below;
     const auto tables = freeze([&] {
-      below = std::make_unique<RocksCursor>(
-          *db_, failure_, waste_, read_options(Access::kNonBlocking, nullptr), lower, upper);
+      below =
+          std::make_unique<RocksCursor>(*db_, failure_, dead_, dead_.ranges.horizon(),
+                                        read_options(Access::kNonBlocking, nullptr), lower, upper);
     });
     return cursor_with(tables, std::move(below), lower, upper);
   }
   std::unique_ptr<View> snapshot(Access access) const override {
     std::unique_ptr<View> below;
     auto tables =
-        freeze([&] { below = std::make_unique<RocksView>(*db_, failure_, waste_, access); });
+        freeze([&] { below = std::make_unique<RocksView>(*db_, failure_, dead_, access); });
     return view_with(std::move(tables), std::move(below));
   }
 
@@ -324,7 +410,7 @@ class RocksKv final : public Kv, private Upkeep {
     rocksdb::FlushOptions options;
     options.wait = true;
     DRUMLIN_TRY(failure_->seen(db_->Flush(options)));
-    waste_.clear();
+    dead_.waste.clear();
     space_.flushed(written);
     const FlagLock lock(noting_);  // an older note must not take the place of a newer one
     return failure_->seen(note_flushed(*db_, env_, path_));
@@ -337,7 +423,7 @@ class RocksKv final : public Kv, private Upkeep {
   Room room_needed() const override { return space_.needed(); }
   bool untidy(bool tight) const override {
     tight_ = tight;
-    return tight ? space_.purge_due() : waste_.worth_a_flush();
+    return tight ? space_.purge_due() : dead_.waste.worth_a_flush();
   }
   Status tidy() override {
     if (!tight_ || !space_.purge_due()) return flush();
@@ -358,8 +444,11 @@ class RocksKv final : public Kv, private Upkeep {
     DRUMLIN_TRY(failure_->get());
     return pending_.write_all([&](const RowTable& table) -> Status {
       rocksdb::WriteBatch out(table.bytes());
-      for (const auto& [key, value] : table.sorted())
+      EmptyRanges::Write write(dead_.ranges);
+      for (const auto& [key, value] : table.sorted()) {
+        if (value) write.put(key);
         DRUMLIN_TRY(status_of(value ? out.Put(key, *value) : out.Delete(key)));
+      }
       return failure_->seen(db_->Write(write_options(access), &out));
     });
   }
@@ -369,7 +458,9 @@ class RocksKv final : public Kv, private Upkeep {
     DRUMLIN_TRY(write_pending(access));
     rocksdb::WriteBatch out(batch.bytes() + 16 * batch.changes().size());
     std::string scratch;
+    EmptyRanges::Write write(dead_.ranges);
     for (const auto& [key, value] : batch.changes()) {
+      if (value) write.put(key);
       DRUMLIN_TRY(status_of(value ? out.Put(key, value->flat(scratch)) : out.Delete(key)));
     }
     return failure_->seen(db_->Write(options, &out));
@@ -392,7 +483,7 @@ class RocksKv final : public Kv, private Upkeep {
   mutable PendingRows pending_;
   mutable LockFlag writing_;  // to RocksDB
   LockFlag noting_;
-  mutable Waste waste_;  // cursors count in it
+  mutable DeadRows dead_;  // cursors add to it
   WorkingSpace space_;
   mutable std::atomic<bool> tight_ = false;  // at the last untidy()
 };

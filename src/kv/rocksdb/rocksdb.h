@@ -60,6 +60,8 @@ struct RocksOptions {
   // table of what was written so far, on the thread that does. If it fails nothing is written, and
   // every later flush fails, too.
   std::function<Status()> before_flush;
+  // Told by each cursor, on its thread, how many removed or overwritten rows it has stepped over.
+  std::function<void(uint64_t rows)> on_rows_skipped;
   // See working_space.h.
   struct Space {
     uint64_t compaction_bytes = 0;         // the most that one may write. 0: space is not managed
