@@ -162,9 +162,9 @@ void RaftChecker::recovered(NodeId node, GroupId group, const raft::HardState& s
   check_members(node, group, log);
 }
 
-// A new disk must not vote again in a term in which the lost disk had voted. The only exception is
-// a vote of the lost disk for its own node that no other node supported: it cannot have elected a
-// leader.
+// A new disk must not vote again in a term in which the lost disk had voted. There are two
+// exceptions. A vote of the lost disk for its own node that no other node supported cannot have
+// elected a leader. And a term that only lost disks have entered has left no entry and no leader.
 void RaftChecker::taken_over(NodeId node, GroupId id, const raft::HardState& state) {
   Group& group = groups_[id];
   raft::HardState& known = group.replicas[node].durable_state;
@@ -175,10 +175,13 @@ void RaftChecker::taken_over(NodeId node, GroupId id, const raft::HardState& sta
         return other.first != node && other.second.durable_state.term == known.term &&
                other.second.durable_state.vote == node;
       });
+  const bool is_forgotten = std::ranges::none_of(group.replicas, [&](const auto& other) {
+    return !swapped_.contains({other.first, id}) && other.second.durable_state.term >= known.term;
+  });
   const bool may_vote_again =
       state.term < known.term ||
       (state.term == known.term && state.vote != known.vote && state.vote != node);
-  if (may_vote_again && !alone && known.vote != NodeId()) {
+  if (may_vote_again && !alone && !is_forgotten && known.vote != NodeId()) {
     verdict_.safety(
         "take_over",
         fmt::format("node {}, shard {}: the lost disk had voted for node {} in term {}; the "
