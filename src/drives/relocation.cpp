@@ -15,15 +15,21 @@ void Relocation::run(Cancellation& stop) {
   DriveSet& drives = files_.drives();
   uint64_t known_changes = drives.changes();
   Instant second_pass = kNever;
-  for (Backoff pauses(kMaxPause, kMinPause); runtime_.sleep_for(pauses.next(), &stop).ok();) {
-    const uint64_t changes = drives.changes();
-    // A repair that began while a drive was away can write a duplicate after the first pass.
-    if (std::exchange(known_changes, changes) != changes)
+  Instant retry{};
+  for (Backoff pauses(kMaxPause, kMinPause); runtime_.sleep_for(kMinPause, &stop).ok();) {
+    if (std::exchange(known_changes, drives.changes()) != drives.changes()) {
+      // The change may have ended what made the last passes fail, as when a drive responds again.
+      pauses.reset();
+      retry = {};
+      // A repair that began while a drive was away can write a duplicate after the first pass.
       second_pass = after(runtime_.clock(), kMaxPause);
+    }
+    if (runtime_.clock().now() < retry) continue;
     const bool is_due = runtime_.clock().now() >= second_pass;
     if (is_due) second_pass = kNever;
     const bool idle = (done() && !drives.has_displaced_files() && !is_due) || pass(stop);
-    if (idle || changes != drives.changes()) pauses.reset();
+    if (idle) pauses.reset();
+    retry = idle ? Instant() : after(runtime_.clock(), pauses.next());
   }
 }
 
