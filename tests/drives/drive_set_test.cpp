@@ -71,6 +71,21 @@ TEST_F(DriveSetTest, ADuplicateThatComesSoonAfterADriveHasReturnedIsRemoved) {
   });
 }
 
+TEST_F(DriveSetTest, DuplicatesGoSoonAfterAStallHasEnded) {
+  for (const Duration stall : {18s, 24s, 28s}) {  // passes fail meanwhile, so their pauses grow
+    run(both, [&] {
+      store_bodies(1, 21);
+      const Instant end = device("/b").stalled_until = runtime.clock().now() + stall;
+      while (state_of("/b") != "stalled" && runtime.clock().now() < end)
+        wait(1s);
+      store_bodies(1, 21);
+      ASSERT_GT(device("/a").body_files() + device("/b").body_files(), 20U);
+      wait(end + 5s - runtime.clock().now());
+      EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
+    });
+  }
+}
+
 TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
   run(both, [&] { store_bodies(1, 21); });
   for (const auto& [from, to] : {std::pair("/a", "/b"), std::pair("/b", "/a")}) {
