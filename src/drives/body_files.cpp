@@ -231,6 +231,7 @@ Result<std::vector<BodyFiles::Listed>> BodyFiles::list_without(uint32_t shard,
   if (drives_.awaits_drive() || changes != drives_.changes())
     return Status(Code::kUnavailable, "a drive does not respond, or the drives have changed");
   std::ranges::stable_sort(out, {}, &Listed::id);
+  if (std::ranges::adjacent_find(out, {}, &Listed::id) != out.end()) duplicates_seen_ = true;
   return out;
 }
 

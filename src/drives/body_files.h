@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "drives/deletion.h"
@@ -91,6 +92,8 @@ class BodyFiles {
 
   // Files in which damage was found, until they are finished again or removed.
   const std::set<FileId>& damaged() const { return damaged_; }
+  // Whether a listing has found a file on two drives since the last call.
+  bool take_duplicates_seen() { return std::exchange(duplicates_seen_, false); }
   // The partial files to which nothing was written since then.
   std::vector<FileId> idle_since(Instant since) const;
   // Whether a file is being written, or may be begun, on the drive.
@@ -139,6 +142,7 @@ class BodyFiles {
   ReaderCache cache_;
   std::map<FileId, std::shared_ptr<Entry>> entries_;  // files that are partial or in use
   std::set<FileId> damaged_;
+  bool duplicates_seen_ = false;
   Instant next_warning_{};
   observe::Counter& finished_;
 };

@@ -25,8 +25,10 @@ void Relocation::run(Cancellation& stop) {
       second_pass = after(runtime_.clock(), kMaxPause);
     }
     if (runtime_.clock().now() < retry) continue;
-    const bool is_due = runtime_.clock().now() >= second_pass;
+    bool is_due = runtime_.clock().now() >= second_pass;
     if (is_due) second_pass = kNever;
+    // A short fragment is rebuilt without a look at its file, and so perhaps on another drive.
+    is_due = files_.take_duplicates_seen() || is_due;
     const bool idle = (done() && !drives.has_displaced_files() && !is_due) || pass(stop);
     if (idle) pauses.reset();
     retry = idle ? Instant() : after(runtime_.clock(), pauses.next());

@@ -16,7 +16,8 @@ class Relocation {
   Relocation(Runtime& runtime, BodyFiles& files, uint32_t shards, BodyFiles::Throttle throttle)
       : runtime_(runtime), files_(files), shards_(shards), throttle_(std::move(throttle)) {}
 
-  // Works after each change of the drives until `stop`, in a fiber of its own.
+  // Works until `stop`, in a fiber of its own: after each change of the drives, and when any
+  // listing has found duplicates.
   void run(Cancellation& stop);
   // Whether all files are where they should be.
   bool done() const { return done_at_ == files_.drives().changes(); }

@@ -86,6 +86,24 @@ TEST_F(DriveSetTest, DuplicatesGoSoonAfterAStallHasEnded) {
   }
 }
 
+// As after a short fragment was rebuilt on another drive.
+TEST_F(DriveSetTest, AShortDuplicateGoesOnceAnyListingHasFoundIt) {
+  run(both, [&] {
+    store_bodies(1, 21);
+    wait(100s);  // no pass is due any more
+    for (const auto& [name, bytes] : device("/b").memory.files) {
+      if (name.starts_with(kBodyDirectory))
+        device("/a").memory.files[name] = std::make_shared<std::string>(bytes->substr(0, 1));
+    }
+    wait(5s);
+    ASSERT_GT(device("/a").body_files() + device("/b").body_files(), 20U);
+    ASSERT_TRUE(files->list(0).ok());
+    wait(5s);
+    EXPECT_EQ(device("/a").body_files() + device("/b").body_files(), 20U);
+    EXPECT_EQ(readable(1, 21), 20U);
+  });
+}
+
 TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
   run(both, [&] { store_bodies(1, 21); });
   for (const auto& [from, to] : {std::pair("/a", "/b"), std::pair("/b", "/a")}) {
