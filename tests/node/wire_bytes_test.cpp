@@ -100,14 +100,14 @@ TEST(WireBytes, NumbersAndTraits) {
   EXPECT_EQ((traits_of<r::StoreCell, r::FinishFragment, r::ReadCell, r::ListFragments,
                        r::CheckFragments, r::GetEpochs, r::JudgeFragments, r::GetLayout,
                        r::FindStrays, r::ReleaseStrays, r::InspectShard>()),
-            "25cpr 26r 27cpr 28 29 30p 31 32p 60 61 62 ");
+            "25cpr 26r 27cpr 28 29 30p 31 32p 60 61 62r ");
   EXPECT_EQ(
       (traits_of<ViewDisks, RetireDisks, GetLostDiskBounds, CountCopies, membership::GetSettings,
                  router::GetOpenTransactions, GetShardsWithoutState, membership::ExchangeRegistry,
                  membership::GetReport, ReadShardLog, GetTraffic, GetCatalogue, RecoveryStep,
                  membership::Addresses, health::GetView, DescribeNode, ListEvents, GetLatencies,
                  ListSlowRequests, router::GetPeers>()),
-      "12 13 14 15 16 17 19 21p 22p 23r 24r 52 53 54 56p 66r 67r 68r 90r 91 ");
+      "12 13 14 15 16 17 19 21p 22p 23r 24r 52 53r 54 56p 66r 67r 68r 90r 91 ");
 }
 
 TEST(WireBytes, OfReplacementsAndRecoveries) {

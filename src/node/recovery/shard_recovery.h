@@ -24,13 +24,11 @@
 
 namespace drumlin::node {
 
-// One step of a recovery, on any node. The answer depends on the step.
+// One step of a recovery, on any node. The answer depends on the step. It is patient, because the
+// steps of several shards are sent at once, and all must succeed.
 struct RecoveryStep {
-  static constexpr rpc::Kind kKind{.number = 53,
-                                   .lane = rpc::Lane::kBulk,
-                                   .prompt = false,
-                                   .patient = false,
-                                   .versioned = false};
+  static constexpr rpc::Kind kKind{
+      .number = 53, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = std::string;
   enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kOwnKey, kLacking };
   uint8_t task = 0;  // a later release may have further ones

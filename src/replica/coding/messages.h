@@ -191,10 +191,11 @@ struct InspectedShard {
     a(unreadable, incomplete, degraded, unreadable_objects, incomplete_objects);
   }
 };
-// For the verification of `node`. The answer is empty unless it has a replica or a slot.
+// For the verification of `node`. The answer is empty unless it has a replica or a slot. It is
+// patient, because the removal of a drive needs the answers for several shards at once.
 struct InspectShard {
   static constexpr rpc::Kind kKind{
-      .number = 62, .lane = rpc::Lane::kBulk, .prompt = false, .patient = false, .versioned = true};
+      .number = 62, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = true};
   using Answer = InspectedShard;
   uint32_t shard = 0;
   uint64_t node = 0;
