@@ -1,7 +1,9 @@
 drumlin_batches(batches drumlin_bench_client
-  answer.cpp etcd_request.cpp grpc.cpp histogram.cpp kv_request.cpp load.cpp request.cpp system.cpp)
+  answer.cpp bucket.cpp churn.cpp connection.cpp etcd_request.cpp grpc.cpp histogram.cpp inventory.cpp keyspace.cpp
+  kv_request.cpp load.cpp request.cpp s3_run.cpp system.cpp uploads.cpp)
 add_library(drumlin_bench_client STATIC ${batches})
-target_link_libraries(drumlin_bench_client PUBLIC drumlin_flags drumlin_base drumlin_auth drumlin_shard fmt::fmt)
+target_link_libraries(drumlin_bench_client
+  PUBLIC drumlin_flags drumlin_base drumlin_auth drumlin_shard fmt::fmt OpenSSL::SSL)
 
 drumlin_batches(batches drumlin-bench main.cpp bare_server.cpp ledger.cpp report.cpp)
 add_executable(drumlin-bench ${batches})

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <csignal>
 #include <cstring>
 #include <iostream>
 #include <map>
@@ -21,6 +20,8 @@
 
 #include "base/concurrency/guarded.h"
 #include "base/text/text.h"
+#include "bench/client/answer.h"
+#include "bench/client/connection.h"
 #include "host/fd.h"
 
 namespace drumlin::bench {
@@ -31,6 +32,8 @@ using host::Fd;
 constexpr size_t kBarePageBytes = 4096;
 constexpr size_t kBareHugePageBytes = 2 << 20;
 constexpr size_t kBareHeadBytes = 8192;
+constexpr size_t kBareReadBytes = 128
+                                  << 10;  // stays in the processor's cache until it is encrypted
 
 struct BareObject {
   int file = -1;
@@ -45,10 +48,15 @@ class BareConnection {
   BareConnection(Fd socket, std::string directory, BareObjects& objects)
       : socket_(std::move(socket)), directory_(std::move(directory)), objects_(objects) {}
 
-  void serve() {
+  // `tls` may be null.
+  void serve(SSL_CTX* tls) {
+    if (tls != nullptr) {
+      tls_ = buffered_tls_session(*tls, socket_.get());
+      if (SSL_accept(tls_.get()) != 1) return;
+    }
     while (const std::optional<std::string> head = read_head()) {
       const std::string target(split(*head, ' ').at(1));
-      if (!(head->starts_with("PUT ") ? put(target, length_in(*head)) : get(target))) return;
+      if (!(head->starts_with("PUT ") ? put(target, length_in(*head)) : get(target, *head))) return;
     }
   }
 
@@ -68,7 +76,9 @@ class BareConnection {
   // Leaves the body in the socket. The client sends a head in one piece.
   std::optional<std::string> read_head() {
     std::string head(kBareHeadBytes, '\0');
-    if (::recv(socket_.get(), head.data(), head.size(), MSG_PEEK) <= 0) return std::nullopt;
+    const ssize_t peeked = tls_ ? SSL_peek(tls_.get(), head.data(), kBareHeadBytes)
+                                : ::recv(socket_.get(), head.data(), head.size(), MSG_PEEK);
+    if (peeked <= 0) return std::nullopt;
     const size_t end = head.find("\r\n\r\n");
     if (end == std::string::npos || head.find(' ') > end) return std::nullopt;
     head.resize(end + 4);
@@ -76,12 +86,23 @@ class BareConnection {
   }
 
   bool receive(char* into, size_t size) {
-    return ::recv(socket_.get(), into, size, MSG_WAITALL) == static_cast<ssize_t>(size);
+    if (!tls_) return ::recv(socket_.get(), into, size, MSG_WAITALL) == static_cast<ssize_t>(size);
+    for (size_t at = 0, count = 0; at < size; at += count) {
+      if (SSL_read_ex(tls_.get(), into + at, size - at, &count) != 1) return false;
+    }
+    return true;
+  }
+
+  bool send_tls(std::string_view bytes, bool more) {
+    size_t written = 0;
+    return SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &written) == 1 &&
+           (more || BIO_flush(SSL_get_wbio(tls_.get())) == 1);
   }
 
   bool send_head(std::string_view status, size_t length) {
     const std::string head = "HTTP/1.1 " + std::string(status) +
                              "\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n";
+    if (tls_) return send_tls(head, length > 0);
     return ::send(socket_.get(), head.data(), head.size(), length > 0 ? MSG_MORE : 0) ==
            static_cast<ssize_t>(head.size());
   }
@@ -116,10 +137,36 @@ class BareConnection {
     return send_head("200 OK", 0);
   }
 
-  bool get(const std::string& target) {
+  bool get(const std::string& target, std::string_view head) {
     BareObject object = objects_.with([&](auto& objects) { return objects[target]; });
     if (object.file < 0) return send_head("404 Not Found", 0);
-    if (!send_head("200 OK", object.size)) return false;
+    std::string_view range = text_between(head, "\r\nrange: bytes=", "\r");
+    const bool whole = range.empty();
+    if (!whole) {
+      const uint64_t first = parse_unsigned(take_until(range, '-')).value_or(0);
+      const uint64_t last = parse_unsigned(range).value_or(object.size);
+      if (first > last || last >= object.size) return send_head("416 Range Not Satisfiable", 0);
+      object.offset += static_cast<off_t>(first);
+      object.size = last - first + 1;
+    }
+    if (!send_head(whole ? "200 OK" : "206 Partial Content", object.size)) return false;
+    return tls_ ? encrypt_and_send(object) : send_file(object);
+  }
+
+  bool encrypt_and_send(BareObject object) {
+    while (object.size > 0) {
+      read_.resize(std::min(object.size, kBareReadBytes));
+      if (::pread(object.file, read_.data(), read_.size(), object.offset) != std::ssize(read_)) {
+        return false;
+      }
+      object.offset += std::ssize(read_);
+      object.size -= read_.size();
+      if (!send_tls(read_, object.size > 0)) return false;
+    }
+    return true;
+  }
+
+  bool send_file(BareObject object) {
     while (object.size > 0) {
       const ssize_t sent = ::sendfile(socket_.get(), object.file, &object.offset, object.size);
       if (sent <= 0) return false;
@@ -131,6 +178,8 @@ class BareConnection {
   const Fd socket_;
   const std::string directory_;
   BareObjects& objects_;
+  TlsSession tls_;
+  std::string read_;
   Fd direct_;
   int file_ = -1;
   off_t end_ = 0;
@@ -139,13 +188,21 @@ class BareConnection {
 
 }  // namespace
 
-Status run_bare_server(const Address& address, const std::string& directory) {
+Status run_bare_server(const Address& address, const std::string& directory,
+                       const std::string& certificate, const std::string& key) {
   const auto failed = [](const std::string& what) {
     return Status(Code::kIo, what + ": " + std::strerror(errno));
   };
   if (!Fd(::open(directory.c_str(), O_TMPFILE | O_RDWR | O_DIRECT | O_CLOEXEC, 0600)).valid())
     return failed("cannot create a file for direct I/O in " + directory);
-  (void)std::signal(SIGPIPE, SIG_IGN);
+  std::shared_ptr<SSL_CTX> tls;
+  if (!certificate.empty()) {
+    tls = TlsContext(SSL_CTX_new(TLS_server_method()));
+    if (!tls || SSL_CTX_use_certificate_chain_file(tls.get(), certificate.c_str()) != 1 ||
+        SSL_CTX_use_PrivateKey_file(tls.get(), key.c_str(), SSL_FILETYPE_PEM) != 1) {
+      return {Code::kInvalidArgument, "cannot use " + certificate + " and " + key + " for TLS"};
+    }
+  }
   sockaddr_in name{};
   name.sin_family = AF_INET;
   name.sin_port = htons(address.port);
@@ -163,8 +220,8 @@ Status run_bare_server(const Address& address, const std::string& directory) {
   for (;;) {
     Fd socket(::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!socket.valid()) return failed("cannot accept a connection");
-    std::thread([socket = std::move(socket), directory, objects]() mutable {
-      BareConnection(std::move(socket), directory, *objects).serve();
+    std::thread([socket = std::move(socket), directory, objects, tls]() mutable {
+      BareConnection(std::move(socket), directory, *objects).serve(tls.get());
     }).detach();
   }
 }

@@ -2,7 +2,8 @@
 // client. It checks no signature and computes no digest or checksum.
 //
 // A PUT is appended to a file by direct I/O, and synced. A GET is sent from the page cache by
-// sendfile(). Each PUT has a sync of its own, so for small objects a group commit is faster.
+// sendfile(), or with TLS read from there and encrypted. It may have a range with both ends. Each
+// PUT has a sync of its own, so for small objects a group commit is faster.
 #pragma once
 
 #include <string>
@@ -13,6 +14,8 @@
 namespace drumlin::bench {
 
 // Prints READY when it listens, and returns only if it fails. Its files have no names.
-Status run_bare_server(const Address& address, const std::string& directory);
+// `certificate` and `key` are PEM files, or empty for no TLS.
+Status run_bare_server(const Address& address, const std::string& directory,
+                       const std::string& certificate, const std::string& key);
 
 }  // namespace drumlin::bench

@@ -121,12 +121,12 @@ class Ledger {
 
  private:
   RequestMaker maker() const {
-    return {options_.credentials, options_.region, options_.endpoints[0].text(), wall_now()};
+    return {options_.credentials, options_.region, options_.endpoints[0].text(), wall_now};
   }
 
   bool create(const std::string& bucket) {
     Caller caller(options_.endpoints);
-    Prepared request = maker().make("PUT", bucket, {}, Payload::kSigned);
+    Prepared request = maker().make("PUT", bucket);
     request.any_body = true;
     AnswerReader answer;
     for (int i = 0; i < 200; ++i) {
@@ -145,7 +145,7 @@ class Ledger {
     AnswerReader answer;
     for (uint64_t number = 1; !stop_; ++number) {
       const std::string body = std::to_string(number);
-      const Prepared request = maker().make("PUT", entry.target, body, Payload::kSigned);
+      const Prepared request = maker().make("PUT", entry.target, body);
       bool done = false;
       const uint64_t first_began = monotonic_ns();
       while (!done && !stop_) {
@@ -227,7 +227,7 @@ class Ledger {
   }
 
   std::optional<uint64_t> read(const Entry& entry, size_t endpoint) {
-    Prepared request = maker().make("GET", entry.target, {}, Payload::kSigned);
+    Prepared request = maker().make("GET", entry.target);
     request.any_body = true;
     AnswerReader answer;
     Caller caller(options_.endpoints);

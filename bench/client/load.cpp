@@ -1,8 +1,6 @@
 #include "bench/client/load.h"
 
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,55 +12,75 @@
 
 #include "base/check.h"
 #include "bench/client/answer.h"
+#include "bench/client/connection.h"
 #include "bench/client/grpc.h"
 
 namespace drumlin::bench {
 namespace {
 
 constexpr size_t kReadBytes = 256 << 10;
-constexpr size_t kMostRefusals = 100;  // of a request, on average
+constexpr size_t kMostRefusals = 600;  // of a request, with a pause after each
 constexpr int kPauseMs = 50;           // how often deadlines are looked at
-// Nanoseconds for the requests that are under way at the end.
-constexpr uint64_t kMaxAfterwards = 5'000'000'000;
+constexpr size_t kPreparingWorkers = 16;
+constexpr uint64_t kProgressNs = 10'000'000'000;
+
+using Progress = Connection::Progress;
 
 struct Worker {
   size_t number = 0;
-  std::vector<int> sockets;  // of each endpoint; -1: not connected
-  GrpcConnection calls;      // on the only socket that gRPC uses
-  uint64_t turn = 0;         // requests begun
-  size_t endpoint = 0;       // of the request under way
-  const Prepared* request = nullptr;
-  std::string frames;  // gRPC: what is sent before its body; empty: nothing is sent yet
-  size_t sent = 0;     // bytes of it
+  std::vector<std::optional<Connection>> connections;  // to each endpoint
+  GrpcConnection calls;                                // on the only connection that gRPC uses
+  uint64_t turn = 0;                                   // requests begun
+  size_t endpoint = 0;                                 // of the request under way
+  Prepared request;
+  size_t refusals = 0;  // of it
+  std::string frames;   // gRPC: what is sent before its body
+  bool queued = false;  // its connection has it
   bool awaits_room = false;
   uint64_t began_ns = 0;
   AnswerReader answer;
   bool idle = false;    // nothing more to do
   uint64_t due_ns = 0;  // when its next request begins; 0: it has
 
-  std::string_view head() const { return request->grpc ? frames : request->head; }
+  std::optional<Connection>& connection() { return connections[endpoint]; }
+};
+
+class RequestList final : public Workload {
+ public:
+  RequestList(const LoadOptions& options, const std::vector<Prepared>& requests)
+      : requests_(requests), each_once_(options.each_once) {
+    DRUMLIN_CHECK(!requests.empty());
+    // From places far apart, so that no two ask for the same key at once.
+    for (size_t worker = 0; worker < options.workers; ++worker)
+      places_.push_back(share_of(worker, options.workers, requests.size()).begin);
+  }
+
+  std::optional<Prepared> next(size_t worker) override {
+    if (!each_once_) return requests_[places_[worker]++ % requests_.size()];
+    if (taken_ == requests_.size()) return std::nullopt;
+    return requests_[taken_++];
+  }
+
+ private:
+  const std::vector<Prepared>& requests_;
+  bool each_once_;
+  std::vector<size_t> places_;
+  size_t taken_ = 0;
 };
 
 class Loop {
  public:
-  Loop(const LoadOptions& options, const std::vector<Prepared>& requests)
-      : options_(options), requests_(requests), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-    DRUMLIN_CHECK(epoll_ >= 0 && !requests.empty() && !options.endpoints.empty());
+  Loop(const LoadOptions& options, Workload& workload)
+      : options_(options), workload_(workload), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
+    DRUMLIN_CHECK(epoll_.valid() && !options.endpoints.empty());
+    if (options.tls) tls_ = client_tls_context();
     workers_.resize(options.workers);
     result_.answers_of.resize(options.workers);
     for (size_t i = 0; i < workers_.size(); ++i) {
       workers_[i] = std::make_unique<Worker>();
       workers_[i]->number = i;
-      workers_[i]->sockets.assign(options.endpoints.size(), -1);
+      workers_[i]->connections.resize(options.endpoints.size());
     }
-  }
-  ~Loop() {
-    for (auto& worker : workers_) {
-      for (const int fd : worker->sockets) {
-        if (fd >= 0) ::close(fd);
-      }
-    }
-    ::close(epoll_);
   }
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
@@ -72,8 +90,7 @@ class Loop {
  private:
   Status start_measuring();
   Status end_measuring();
-  bool open_socket(Worker& worker);
-  void close_socket(Worker& worker);
+  bool connect(Worker& worker);
   bool prepare(Worker& worker);
   void begin(Worker& worker);
   void start(Worker& worker);
@@ -81,27 +98,27 @@ class Loop {
   int pause_ms() const;
   void send(Worker& worker);
   bool feed(Worker& worker, std::string_view bytes);
+  Progress take_answer(Worker& worker);
   void receive(Worker& worker);
   void failed(Worker& worker, const std::string& what);
-  void complete(Worker& worker);
+  bool judge(Worker& worker);
   void check_deadlines();
-  const Prepared* next_request(const Worker& worker);
+  void take_event(const epoll_event& event);
   void watch(Worker& worker, bool for_room);
   void count_error(const std::string& what) {
-    if (measuring_ || options_.each_once) ++result_.errors[what];
+    if (measuring_) ++result_.errors[what];
   }
+  bool gave_up() const { return options_.each_once && !result_.errors.empty(); }
 
   const LoadOptions& options_;
-  const std::vector<Prepared>& requests_;
-  int epoll_;
+  Workload& workload_;
+  host::Fd epoll_;
+  TlsContext tls_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<char> buffer_ = std::vector<char>(kReadBytes);
   LoadResult result_;
   bool measuring_ = false;
-  bool over_ = false;                     // nothing is measured any more, and no request begins
-  size_t next_ = 0;                       // each_once
-  std::vector<const Prepared*> refused_;  // each_once: by a server that was too busy
-  size_t refusals_ = 0;
+  bool over_ = false;  // nothing is measured any more, and requests only clean up
   size_t idle_ = 0;
   std::deque<Worker*> waiting_;  // for their time, in its order
   double next_due_ns_ = 0;
@@ -112,26 +129,21 @@ class Loop {
   uint64_t server_cpu_before_ = 0;
 };
 
-bool Loop::open_socket(Worker& worker) {
-  int& fd = worker.sockets[worker.endpoint];
-  if (fd >= 0) return true;
-  worker.calls = GrpcConnection();
-  fd = connect_to(options_.endpoints[worker.endpoint]);
-  if (fd < 0) {
+bool Loop::connect(Worker& worker) {
+  if (worker.connection()) return true;
+  host::Fd socket(connect_to(options_.endpoints[worker.endpoint]));
+  if (!socket.valid()) {
     count_error(std::string("connect: ") + std::strerror(errno));
     return false;
   }
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.u64 = worker.number * options_.endpoints.size() + worker.endpoint;
-  DRUMLIN_CHECK_EQ(::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event), 0);
+  DRUMLIN_CHECK_EQ(::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, socket.get(), &event), 0);
+  worker.connection().emplace(std::move(socket), tls_.get());
+  worker.calls = GrpcConnection();
+  worker.awaits_room = false;
   return true;
-}
-
-void Loop::close_socket(Worker& worker) {
-  int& fd = worker.sockets[worker.endpoint];
-  if (fd >= 0) ::close(fd);
-  fd = -1;
 }
 
 void Loop::watch(Worker& worker, bool for_room) {
@@ -140,36 +152,22 @@ void Loop::watch(Worker& worker, bool for_room) {
   epoll_event event{};
   event.events = for_room ? EPOLLIN | EPOLLOUT : EPOLLIN;
   event.data.u64 = worker.number * options_.endpoints.size() + worker.endpoint;
-  DRUMLIN_CHECK_EQ(::epoll_ctl(epoll_, EPOLL_CTL_MOD, worker.sockets[worker.endpoint], &event), 0);
-}
-
-// Workers walk the requests from places far apart, so that no two ask for the same key at once.
-const Prepared* Loop::next_request(const Worker& worker) {
-  if (options_.each_once) {
-    if (next_ < requests_.size()) return &requests_[next_++];
-    if (refused_.empty()) return nullptr;
-    const Prepared* again = refused_.back();
-    refused_.pop_back();
-    return again;
-  }
-  if (over_) return nullptr;
-  const size_t from = worker.number * requests_.size() / workers_.size();
-  return &requests_[(from + worker.turn) % requests_.size()];
+  DRUMLIN_CHECK_EQ(::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, worker.connection()->fd(), &event), 0);
 }
 
 bool Loop::prepare(Worker& worker) {
-  worker.request = next_request(worker);
-  if (worker.request == nullptr) {
+  std::optional<Prepared> request =
+      over_ ? workload_.clean_up(worker.number) : workload_.next(worker.number);
+  if (!request) {
     if (!std::exchange(worker.idle, true)) ++idle_;
     return false;
   }
+  worker.request = std::move(*request);
   // A connection with gRPC has frames to answer at any time, so a worker has only one.
   const uint64_t turn = worker.turn++;
-  worker.endpoint = (worker.number + (worker.request->grpc ? 0 : turn)) % options_.endpoints.size();
-  worker.frames.clear();
-  worker.answer.begin(*worker.request);
-  worker.sent = 0;
-  worker.awaits_room = false;
+  worker.endpoint = (worker.number + (worker.request.grpc ? 0 : turn)) % options_.endpoints.size();
+  worker.refusals = 0;
+  worker.queued = worker.awaits_room = false;
   worker.began_ns = monotonic_ns();
   return true;
 }
@@ -184,7 +182,7 @@ void Loop::begin(Worker& worker) {
 
 // A refused connection is tried again by check_deadlines(): not at once, which would spin.
 void Loop::start(Worker& worker) {
-  if (prepare(worker) && open_socket(worker)) send(worker);
+  if (prepare(worker) && connect(worker)) send(worker);
 }
 
 void Loop::start_due() {
@@ -206,92 +204,108 @@ int Loop::pause_ms() const {
 }
 
 void Loop::send(Worker& worker) {
-  const std::string_view body = worker.request->body;
-  if (worker.request->grpc && worker.frames.empty()) {
-    worker.frames = worker.calls.begin(worker.request->head, body.size());
-  }
-  const std::string_view head = worker.head();
-  while (worker.sent < head.size() + body.size()) {
-    std::array<iovec, 2> parts{};
-    size_t n = 0;
-    const auto add = [&](std::string_view bytes) {
-      if (!bytes.empty()) parts[n++] = {const_cast<char*>(bytes.data()), bytes.size()};
-    };
-    add(head.substr(std::min(worker.sent, head.size())));
-    add(body.substr(worker.sent > head.size() ? worker.sent - head.size() : 0));
-    msghdr message{};
-    message.msg_iov = parts.data();
-    message.msg_iovlen = n;
-    const ssize_t written = ::sendmsg(worker.sockets[worker.endpoint], &message, MSG_NOSIGNAL);
-    if (written < 0) {
-      if (errno == EINTR) continue;
-      if (errno == EAGAIN) return watch(worker, true);
-      return failed(worker, std::string("send: ") + std::strerror(errno));
+  Connection& connection = *worker.connection();
+  const Prepared& request = worker.request;
+  if (!std::exchange(worker.queued, true)) {
+    worker.answer.begin(request);
+    if (request.grpc) worker.frames = worker.calls.begin(request.head, request.body.size());
+    connection.queue(request.grpc ? worker.frames : request.head);
+    connection.queue(request.body);
+    for (const Prepared::Piece& piece : request.pieces) {
+      connection.queue(piece.text);
+      connection.queue(piece.data);
     }
-    worker.sent += static_cast<size_t>(written);
   }
-  watch(worker, false);
+  const Progress progress = connection.send();
+  if (progress != Progress::kFailed) return watch(worker, progress == Progress::kAwaitsRoom);
+  // A server that refuses a request may close before it has the body. Its answer says more.
+  if (!connection.in_handshake() && take_answer(worker) == Progress::kDone) {
+    if (judge(worker)) (void)prepare(worker);  // check_deadlines() goes on with it
+  } else {
+    failed(worker, connection.error());
+  }
 }
 
 // True at the end of the answer.
 bool Loop::feed(Worker& worker, std::string_view bytes) {
-  if (!worker.request->grpc) return worker.answer.feed(bytes);
+  if (!worker.request.grpc) return worker.answer.feed(bytes);
   if (!worker.calls.feed(bytes)) return false;
   worker.answer.take_call(worker.calls.message(), worker.calls.error());
   return true;
 }
 
-void Loop::receive(Worker& worker) {
-  const int fd = worker.sockets[worker.endpoint];
+// Reads what has come. kDone: the answer is complete.
+Progress Loop::take_answer(Worker& worker) {
+  Connection& connection = *worker.connection();
   for (;;) {
-    const ssize_t n = ::recv(fd, buffer_.data(), buffer_.size(), 0);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0 && errno == EAGAIN) return;
-    if (n <= 0)
-      return failed(worker,
-                    n == 0 ? "connection closed" : std::string("receive: ") + std::strerror(errno));
-    if (feed(worker, {buffer_.data(), static_cast<size_t>(n)})) return complete(worker);
-    if (static_cast<size_t>(n) < buffer_.size()) return;
+    std::string_view bytes;
+    const Progress progress = connection.receive(buffer_, bytes);
+    if (progress != Progress::kDone || feed(worker, bytes)) return progress;
+    if (bytes.size() < buffer_.size() && !connection.has_buffered_input()) {
+      return Progress::kAwaitsInput;
+    }
   }
+}
+
+void Loop::receive(Worker& worker) {
+  const Progress progress = take_answer(worker);
+  if (progress == Progress::kFailed) return failed(worker, worker.connection()->error());
+  if (progress == Progress::kDone && judge(worker)) begin(worker);
 }
 
 void Loop::failed(Worker& worker, const std::string& what) {
   count_error(what);
-  close_socket(worker);
+  worker.connection().reset();
   (void)prepare(worker);  // check_deadlines() goes on with it
 }
 
-void Loop::complete(Worker& worker) {
-  const bool all_sent = worker.sent == worker.head().size() + worker.request->body.size();
-  if (options_.each_once && worker.answer.status() == 503 &&
-      ++refusals_ < kMostRefusals * requests_.size()) {
-    refused_.push_back(worker.request);
-    close_socket(worker);
-    (void)prepare(worker);  // check_deadlines() goes on with it, after a pause
-    return;
+// Counts a complete answer. False: check_deadlines() sends the request again, after a pause.
+bool Loop::judge(Worker& worker) {
+  const AnswerReader& answer = worker.answer;
+  if (options_.each_once && answer.status() == 503 && ++worker.refusals < kMostRefusals) {
+    worker.connection().reset();
+    worker.queued = false;
+    worker.began_ns = monotonic_ns();
+    return false;
   }
-  if (!worker.answer.error().empty()) {
-    count_error(worker.answer.error());
-  } else if (measuring_ || options_.each_once) {
+  const std::string error =
+      answer.error().empty() ? workload_.accept(worker.number, answer) : answer.error();
+  if (!error.empty()) {
+    count_error(error);
+  } else if (measuring_ && worker.request.counts) {
     // One that began in the warm-up counts: the machine is as busy as with any other.
     result_.latency.record(monotonic_ns() - worker.began_ns);
     ++result_.answers;
     ++result_.answers_of[worker.number];
-    result_.bytes += worker.request->body.size() + worker.answer.body_bytes();
+    result_.bytes += worker.request.data_bytes() + answer.body_bytes();
   }
-  if (worker.answer.must_close() || !all_sent) close_socket(worker);
-  begin(worker);
+  if (answer.must_close() || !worker.connection()->all_sent()) worker.connection().reset();
+  return true;
 }
 
 void Loop::check_deadlines() {
   const auto patience = static_cast<uint64_t>(options_.patience.count());
   for (auto& worker : workers_) {
     if (worker->idle || worker->due_ns != 0) continue;
-    if (worker->sockets[worker->endpoint] < 0) {
-      if (open_socket(*worker)) send(*worker);
+    if (!worker->queued) {
+      if (connect(*worker)) send(*worker);
     } else if (now_ > worker->began_ns + patience) {
       failed(*worker, "no answer in time");
     }
+  }
+}
+
+void Loop::take_event(const epoll_event& event) {
+  Worker& worker = *workers_[event.data.u64 / options_.endpoints.size()];
+  const size_t endpoint = event.data.u64 % options_.endpoints.size();
+  if (worker.idle || worker.due_ns != 0 || !worker.queued || worker.endpoint != endpoint) {
+    worker.connections[endpoint].reset();  // idle between requests: the server closed it
+    return;
+  }
+  if ((event.events & EPOLLOUT) != 0 || worker.connection()->in_handshake()) send(worker);
+  const bool readable = (event.events & ~static_cast<uint32_t>(EPOLLOUT)) != 0;
+  if (readable && worker.queued && worker.connection() && !worker.connection()->in_handshake()) {
+    receive(worker);
   }
 }
 
@@ -319,36 +333,28 @@ Result<LoadResult> Loop::run() {
   const uint64_t start = monotonic_ns();
   const auto warm_up = static_cast<uint64_t>(options_.warm_up.count());
   const auto measured = static_cast<uint64_t>(options_.measured.count());
-  if (options_.each_once) DRUMLIN_TRY(start_measuring());
+  const auto afterwards = static_cast<uint64_t>(options_.afterwards.count());
+  if (options_.each_once || warm_up == 0) DRUMLIN_TRY(start_measuring());
   for (auto& worker : workers_)
     begin(*worker);
   uint64_t looked = start;
+  uint64_t told = start;
   std::array<epoll_event, 256> events{};
-  while (idle_ < workers_.size()) {
-    const int n = ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), pause_ms());
-    start_due();
+  while (idle_ < workers_.size() && !gave_up()) {
+    const int n =
+        ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), pause_ms());
     now_ = monotonic_ns();
     if (!options_.each_once) {
       if (!measuring_ && !over_ && now_ - start >= warm_up) DRUMLIN_TRY(start_measuring());
       if (measuring_ && now_ - measuring_since_ >= measured) DRUMLIN_TRY(end_measuring());
-      if (over_ && now_ > over_since_ + kMaxAfterwards) break;
+      if (over_ && now_ > over_since_ + afterwards) break;
+    } else if (options_.on_progress && now_ - told >= kProgressNs) {
+      told = now_;
+      options_.on_progress(result_.answers);
     }
-    for (int i = 0; i < n; ++i) {
-      const epoll_event& event = events[static_cast<size_t>(i)];
-      Worker& worker = *workers_[event.data.u64 / options_.endpoints.size()];
-      const size_t endpoint = event.data.u64 % options_.endpoints.size();
-      if (worker.idle || worker.due_ns != 0 || worker.endpoint != endpoint) {
-        // Idle between requests: the server closed it.
-        const int fd = std::exchange(worker.sockets[endpoint], -1);
-        if (fd >= 0) ::close(fd);
-        continue;
-      }
-      if ((event.events & EPOLLOUT) != 0) send(worker);
-      if ((event.events & ~static_cast<uint32_t>(EPOLLOUT)) != 0 &&
-          worker.sockets[worker.endpoint] >= 0 && worker.endpoint == endpoint) {
-        receive(worker);
-      }
-    }
+    for (int i = 0; i < n; ++i)
+      take_event(events[static_cast<size_t>(i)]);
+    start_due();
     if (now_ - looked > uint64_t{kPauseMs} * 1'000'000) {
       looked = now_;
       check_deadlines();
@@ -365,13 +371,38 @@ uint64_t LoadResult::error_count() const {
                          [](uint64_t sum, const auto& entry) { return sum + entry.second; });
 }
 
-Result<LoadResult> run_load(const LoadOptions& options, const std::vector<Prepared>& requests) {
+Result<LoadResult> run_load(const LoadOptions& options, Workload& workload) {
   for (const Address& endpoint : options.endpoints) {
     const int fd = connect_to(endpoint);
     if (fd < 0) return Status(Code::kUnavailable, endpoint.text() + ": " + std::strerror(errno));
     ::close(fd);
   }
-  return Loop(options, requests).run();
+  return Loop(options, workload).run();
+}
+
+Result<LoadResult> run_load(const LoadOptions& options, const std::vector<Prepared>& requests) {
+  RequestList list(options, requests);
+  return run_load(options, list);
+}
+
+LoadOptions preparing(const LoadOptions& options) {
+  LoadOptions out;
+  out.endpoints = options.endpoints;
+  out.tls = options.tls;
+  out.workers = kPreparingWorkers;
+  out.each_once = true;
+  out.patience = options.patience;
+  out.on_progress = options.on_progress;
+  return out;
+}
+
+Status preparation_status(const Result<LoadResult>& result, std::string_view tolerated) {
+  if (!result.ok()) return result.status();
+  for (const auto& [what, n] : result->errors) {
+    if (!tolerated.empty() && what.starts_with(tolerated)) continue;
+    return {Code::kUnavailable, std::to_string(n) + " requests of the preparation failed: " + what};
+  }
+  return {};
 }
 
 }  // namespace drumlin::bench

@@ -1,7 +1,7 @@
 // drumlin-bench: the load generator behind tools/bench. One measurement a call, one JSON line out.
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <cstdlib>
-#include <functional>
 #include <iostream>
 #include <map>
 #include <set>
@@ -12,35 +12,34 @@
 #include "bench/client/ledger.h"
 #include "bench/client/load.h"
 #include "bench/client/report.h"
+#include "bench/client/s3_run.h"
 
 namespace drumlin::bench {
 namespace {
 
-constexpr Duration kLongest = 10min;  // signatures made at the start are good for 15
-constexpr size_t kFillers = 16;
-constexpr size_t kFillSlice = 100'000;
-const std::set<std::string> kS3Operations{"put", "get", "list"};
+const std::map<std::string, Payload> kPayloads{{"signed", Payload::kSigned},
+                                               {"unsigned", Payload::kUnsigned},
+                                               {"trailer", Payload::kTrailer},
+                                               {"chunks", Payload::kChunks}};
 const std::set<std::string> kKvOperations{"kv-put", "kv-get",     "kv-list", "kv-consistent-list",
                                           "batch",  "transaction"};
 const std::set<std::string> kEtcdOperations{"etcd-put", "etcd-get", "etcd-list",
                                             "etcd-transaction"};
 
-struct Settings {
+// The other protocols share operation, bucket, bytes, keys and fill with S3.
+struct Settings : S3Run {
   std::vector<std::string> endpoints;
-  std::string operation = "put";
-  std::string bucket = "bench";
-  std::string region = "us-east-1";
-  size_t object_bytes = 4096;
+  bool tls = false;
   size_t connections = 64;
-  size_t keys = 4096;
   double warm_up_s = 2;
   double seconds = 10;
+  double patience_s = 0;
   double per_second = 0;
   size_t each = 1;
   uint32_t shards = 1;
   uint32_t partitions = 16;
-  Payload payload = Payload::kUnsigned;
-  bool fill = true;
+  std::string payload_name = "unsigned";
+  bool progress = false;
   std::vector<int> pids;
 };
 
@@ -62,28 +61,9 @@ Result<std::vector<Address>> addresses(const std::vector<std::string>& texts) {
 }
 
 // Every request once; anything but the answer that is wanted is an error.
-Status send_once(const std::vector<Address>& endpoints, const std::vector<Prepared>& requests,
-                 std::string_view tolerated_prefix) {
-  LoadOptions options;
-  options.endpoints = endpoints;
-  options.workers = std::min(kFillers, requests.size());
-  options.each_once = true;
-  DRUMLIN_ASSIGN(const LoadResult result, run_load(options, requests));
-  for (const auto& [what, n] : result.errors) {
-    if (!tolerated_prefix.empty() && what.starts_with(tolerated_prefix)) continue;
-    return {Code::kUnavailable, std::to_string(n) + " requests of the preparation failed: " + what};
-  }
-  return {};
-}
-
-// Millions of keys take longer than a signature is good for.
-Status fill(const std::vector<Address>& endpoints, const Keyspace& keys,
-            const std::function<RequestMaker()>& maker_now) {
-  for (size_t begin = 0; begin < keys.keys(); begin += kFillSlice) {
-    const size_t end = std::min(begin + kFillSlice, keys.keys());
-    DRUMLIN_TRY(send_once(endpoints, keys.puts(maker_now(), Payload::kUnsigned, begin, end), ""));
-  }
-  return {};
+Status send_once(const LoadOptions& options, const std::vector<Prepared>& requests,
+                 std::string_view tolerated = {}) {
+  return preparation_status(run_load(preparing(options), requests), tolerated);
 }
 
 LoadOptions load_options(const Settings& settings, const std::vector<Address>& endpoints) {
@@ -94,15 +74,22 @@ LoadOptions load_options(const Settings& settings, const std::vector<Address>& e
   options.measured = seconds(settings.seconds);
   options.per_second = settings.per_second;
   options.server_pids = settings.pids;
+  options.tls = settings.tls;
+  if (settings.patience_s > 0) options.patience = options.afterwards = seconds(settings.patience_s);
+  if (settings.progress) {
+    options.on_progress = [&settings](uint64_t answers) {
+      std::cerr << "  " << answers << " of " << settings.keys << std::endl;
+    };
+  }
   return options;
 }
 
 // Requests to the API port.
 Result<LoadResult> measure_kv(const Settings& settings, const auth::Credentials& credentials,
-                              const std::vector<Address>& endpoints) {
+                              const LoadOptions& options) {
   KvShape shape;
   shape.space = settings.bucket;
-  shape.value_bytes = settings.object_bytes;
+  shape.value_bytes = settings.bytes;
   shape.keys = settings.keys;
   shape.each = settings.each;
   shape.spread = settings.shards;
@@ -111,13 +98,12 @@ Result<LoadResult> measure_kv(const Settings& settings, const auth::Credentials&
     return Status(Code::kInvalidArgument,
                   "--each is at most --keys, and --shards at most --partitions");
   }
-  KvRequests requests(credentials, endpoints[0].text(), shape);
-  DRUMLIN_TRY(send_once(endpoints, {requests.create_namespace()}, "200 "));  // it was there
+  KvRequests requests(credentials, options.endpoints[0].text(), shape);
+  DRUMLIN_TRY(send_once(options, {requests.create_namespace()}, "200 "));  // it was there
   const bool batches = settings.operation == "batch";
   if (settings.operation != "kv-put" && settings.fill) {
-    DRUMLIN_TRY(send_once(endpoints, batches ? requests.batches() : requests.puts(), ""));
+    DRUMLIN_TRY(send_once(options, batches ? requests.batches() : requests.puts()));
   }
-  const LoadOptions options = load_options(settings, endpoints);
   if (settings.operation == "kv-put") return run_load(options, requests.puts());
   if (settings.operation == "kv-get") return run_load(options, requests.gets());
   if (settings.operation == "kv-list") return run_load(options, requests.lists());
@@ -126,58 +112,51 @@ Result<LoadResult> measure_kv(const Settings& settings, const auth::Credentials&
   return run_load(options, requests.transactions());
 }
 
-Result<LoadResult> measure_etcd(const Settings& settings, const std::vector<Address>& endpoints) {
-  EtcdRequests requests(endpoints[0].text(), settings.keys, settings.object_bytes);
+Result<LoadResult> measure_etcd(const Settings& settings, const LoadOptions& options) {
+  EtcdRequests requests(options.endpoints[0].text(), settings.keys, settings.bytes);
   const std::vector<Prepared> puts = requests.puts();
   if (settings.operation != "etcd-put" && settings.fill) {
-    DRUMLIN_TRY(send_once(endpoints, puts, ""));
+    DRUMLIN_TRY(send_once(options, puts));
   }
-  const LoadOptions options = load_options(settings, endpoints);
   if (settings.operation == "etcd-put") return run_load(options, puts);
   if (settings.operation == "etcd-get") return run_load(options, requests.gets());
   if (settings.operation == "etcd-list") return run_load(options, requests.lists(settings.each));
   return run_load(options, requests.transactions());
 }
 
-Result<LoadResult> measure_s3(const Settings& settings, const auth::Credentials& credentials,
-                              const std::vector<Address>& endpoints) {
-  const auto maker_now = [&] {
-    return RequestMaker(credentials, settings.region, endpoints[0].text(), wall_now());
-  };
-  const Keyspace keys(settings.bucket, settings.keys, settings.object_bytes);
-  // SeaweedFS answers BucketAlreadyExists, others BucketAlreadyOwnedByYou.
-  DRUMLIN_TRY(send_once(endpoints, {keys.create_bucket(maker_now())}, "409 BucketAlready"));
-  if (settings.operation != "put" && settings.fill) {
-    DRUMLIN_TRY(fill(endpoints, keys, maker_now));
-  }
-  const RequestMaker maker = maker_now();
-  const LoadOptions options = load_options(settings, endpoints);
-  if (settings.operation == "put") return run_load(options, keys.puts(maker, settings.payload));
-  if (settings.operation == "get") return run_load(options, keys.gets(maker));
-  return run_load(options, keys.lists(maker));
-}
-
 Result<LoadResult> measure(const Settings& settings, const auth::Credentials& credentials,
-                           const std::vector<Address>& endpoints) {
-  if (kKvOperations.contains(settings.operation)) {
-    return measure_kv(settings, credentials, endpoints);
-  }
-  if (kEtcdOperations.contains(settings.operation)) return measure_etcd(settings, endpoints);
-  return measure_s3(settings, credentials, endpoints);
+                           const LoadOptions& options) {
+  if (kKvOperations.contains(settings.operation)) return measure_kv(settings, credentials, options);
+  if (kEtcdOperations.contains(settings.operation)) return measure_etcd(settings, options);
+  return run_s3(settings, credentials, options);
 }
 
 int run(const Settings& settings, const auth::Credentials& credentials) {
-  if (seconds(settings.warm_up_s + settings.seconds) > kLongest) {
-    return complain("longer than 10 minutes: the signatures would expire");
-  }
   const auto endpoints = addresses(settings.endpoints);
   if (!endpoints.ok()) return complain(endpoints.status().message());
-  const auto result = measure(settings, credentials, *endpoints);
+  const auto result = measure(settings, credentials, load_options(settings, *endpoints));
   if (!result.ok()) return complain(result.status().to_string());
-  const Cell cell{settings.operation, settings.object_bytes, settings.connections,
-                  endpoints->size(), settings.payload};
+  const Cell cell{settings.operation,    settings.bytes, settings.connections, endpoints->size(),
+                  settings.payload_name, settings.tls,   settings.encrypt};
   std::cout << report(cell, *result) << std::endl;
   return 0;
+}
+
+void add_s3_options(CLI::App& app, Settings& s) {
+  app.add_option("--region", s.region, "of the signatures")->capture_default_str();
+  app.add_option("--payload", s.payload_name,
+                 "of a PUT: its digest is signed, or not; a trailing checksum; signed chunks")
+      ->check(CLI::IsMember(kPayloads))
+      ->capture_default_str();
+  app.add_flag("--encrypt", s.encrypt, "objects are encrypted at rest");
+  app.add_option("--parts", s.parts, "of one upload")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  app.add_option("--ranged-bytes", s.ranged_bytes, "size of the objects that ranges are read from")
+      ->capture_default_str();
+  app.add_option("--state", s.state_file,
+                 "fill, age, mixed, random-...: a file for what each key holds, read by --no-fill");
+  app.add_flag("--progress", s.progress, "fill, age: tell on standard error how far it is");
 }
 
 void add_run_options(CLI::App& app, Settings& s) {
@@ -186,13 +165,13 @@ void add_run_options(CLI::App& app, Settings& s) {
          "addresses A.B.C.D:PORT, used in turn: S3, or API for --op kv-..., batch, transaction")
       ->required()
       ->delimiter(',');
-  std::set<std::string> operations = kS3Operations;
+  std::set<std::string> operations = s3_operations();
   operations.insert(kKvOperations.begin(), kKvOperations.end());
   operations.insert(kEtcdOperations.begin(), kEtcdOperations.end());
   app.add_option("--op", s.operation, "what to measure")
       ->check(CLI::IsMember(operations))
       ->capture_default_str();
-  app.add_option("--bytes", s.object_bytes, "size of each object")->capture_default_str();
+  app.add_option("--bytes", s.bytes, "size of each object, part or range")->capture_default_str();
   app.add_option("--connections", s.connections, "requests under way at a time")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
@@ -210,18 +189,16 @@ void add_run_options(CLI::App& app, Settings& s) {
       ->check(CLI::IsMember({1, 4, 16, 64, 256}))
       ->capture_default_str();
   app.add_option("--bucket", s.bucket, "or namespace; made if missing")->capture_default_str();
-  app.add_option("--region", s.region, "of the signatures")->capture_default_str();
+  app.add_flag("--tls", s.tls, "the endpoints speak TLS; their certificates are not verified");
   app.add_option("--warm-up", s.warm_up_s, "seconds before anything counts")->capture_default_str();
   app.add_option("--seconds", s.seconds, "seconds that count")->capture_default_str();
   app.add_option("--rate", s.per_second, "requests begun a second; 0: as fast as they are answered")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   app.add_option("--pids", s.pids, "server processes whose CPU time is reported")->delimiter(',');
-  app.add_option("--payload", s.payload,
-                 "x-amz-content-sha256 of a PUT: digest or UNSIGNED-PAYLOAD")
-      ->transform(CLI::CheckedTransformer(std::map<std::string, Payload>{
-          {"signed", Payload::kSigned}, {"unsigned", Payload::kUnsigned}}))
-      ->capture_default_str();
+  app.add_option("--patience", s.patience_s,
+                 "seconds to wait for an answer; default: 30, and 5 at the end")
+      ->check(CLI::PositiveNumber);
   app.add_flag("!--no-fill", s.fill, "the keys that are read or changed are there already");
 }
 
@@ -234,6 +211,7 @@ int main_of(int argc, char** argv) {
   Settings settings;
   CLI::App& run_command = *app.add_subcommand("run", "one measurement, one JSON line");
   add_run_options(run_command, settings);
+  add_s3_options(run_command, settings);
   CLI::App& ledger_command = *app.add_subcommand(
       "ledger", "writes that must not be lost, told on standard input when to look");
   LedgerOptions ledger;
@@ -250,12 +228,21 @@ int main_of(int argc, char** argv) {
   std::string bare_directory;
   bare_command.add_option("--listen", bare_address, "address A.B.C.D:PORT")->required();
   bare_command.add_option("--data", bare_directory, "a directory on the disk")->required();
+  std::string bare_certificate;
+  std::string bare_key;
+  CLI::Option* const certificate =
+      bare_command.add_option("--certificate", bare_certificate, "a PEM file; enables TLS");
+  certificate->needs(bare_command.add_option("--key", bare_key, "its key")->needs(certificate));
   CLI11_PARSE(app, argc, argv);
+  settings.payload = kPayloads.at(settings.payload_name);
+  (void)std::signal(SIGPIPE, SIG_IGN);
+  allow_many_descriptors();
 
   if (bare_command.parsed()) {
     const auto address = Address::parse(bare_address);
+    if (!address.ok()) return complain(address.status().message());
     return complain(
-        (address.ok() ? run_bare_server(*address, bare_directory) : address.status()).message());
+        run_bare_server(*address, bare_directory, bare_certificate, bare_key).message());
   }
   const char* access = std::getenv("AWS_ACCESS_KEY_ID");
   const char* secret = std::getenv("AWS_SECRET_ACCESS_KEY");

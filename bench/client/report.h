@@ -8,11 +8,13 @@
 namespace drumlin::bench {
 
 struct Cell {
-  std::string operation;  // put, get, list
+  std::string operation;
   size_t object_bytes = 0;
   size_t workers = 0;
   size_t endpoints = 0;
-  Payload payload = Payload::kUnsigned;
+  std::string payload;
+  bool tls = false;
+  bool encrypted = false;
 };
 
 std::string report(const Cell& cell, const LoadResult& result);

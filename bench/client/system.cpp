@@ -10,18 +10,20 @@
 #include <unistd.h>
 
 #include <charconv>
-#include <fstream>
-#include <sstream>
 
 #include "base/check.h"
 
 namespace drumlin::bench {
 namespace {
 
+uint64_t nanoseconds_of(const timespec& t) {
+  return static_cast<uint64_t>(t.tv_sec) * 1'000'000'000 + static_cast<uint64_t>(t.tv_nsec);
+}
+
 uint64_t read_clock(clockid_t id) {
   timespec t{};
   DRUMLIN_CHECK_EQ(::clock_gettime(id, &t), 0);
-  return static_cast<uint64_t>(t.tv_sec) * 1'000'000'000 + static_cast<uint64_t>(t.tv_nsec);
+  return nanoseconds_of(t);
 }
 
 }  // namespace
@@ -39,24 +41,23 @@ uint64_t own_cpu_ns() {
 }
 
 Result<uint64_t> cpu_ns_of(const std::vector<int>& pids) {
-  const auto ticks_per_second = static_cast<uint64_t>(::sysconf(_SC_CLK_TCK));
   uint64_t total = 0;
   for (const int pid : pids) {
-    const std::string path = "/proc/" + std::to_string(pid) + "/stat";
-    std::ifstream file(path);
-    std::string line;
-    if (!std::getline(file, line)) return Status(Code::kNotFound, "cannot read " + path);
-    // The name in parentheses may hold anything; after it come the fields from the third on.
-    std::istringstream fields(line.substr(line.rfind(')') + 1));
-    std::string skipped;
-    for (int i = 3; i < 14; ++i)
-      fields >> skipped;
-    uint64_t user = 0, kernel = 0;
-    fields >> user >> kernel;
-    if (!fields) return Status(Code::kCorrupt, path + " is not as expected");
-    total += (user + kernel) * (1'000'000'000 / ticks_per_second);
+    clockid_t clock{};
+    timespec t{};
+    if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &t) != 0) {
+      return Status(Code::kNotFound, "cannot read the CPU time of process " + std::to_string(pid));
+    }
+    total += nanoseconds_of(t);
   }
   return total;
+}
+
+void allow_many_descriptors() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  (void)::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 Result<Address> Address::parse(std::string_view text) {

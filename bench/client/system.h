@@ -14,10 +14,13 @@ namespace drumlin::bench {
 uint64_t monotonic_ns();
 WallTime wall_now();
 
-// CPU time so far, user and kernel, of this process and of others (/proc/PID/stat, in ticks of
-// 10 ms). A process that is gone is an error: its share would be missing from the answer.
+// CPU time so far, user and kernel, of this process and of others. A process that is gone is an
+// error: its share would be missing from the answer.
 uint64_t own_cpu_ns();
 Result<uint64_t> cpu_ns_of(const std::vector<int>& pids);
+
+// Raises the limit of open files as far as is allowed.
+void allow_many_descriptors();
 
 struct Address {
   std::string host;  // numeric IPv4

@@ -39,6 +39,39 @@ TEST(AnswerReader, TakesAnswersInPiecesOfAnySize) {
   }
 }
 
+TEST(AnswerReader, TakesChunksInPiecesOfAnySize) {
+  const std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  const std::string bytes = head + "2;x=y\r\ntw\r\nA\r\nelve bytes\r\n0\r\nlate: header\r\n\r\n";
+  for (size_t step = 1; step <= bytes.size(); ++step) {
+    EXPECT_EQ(judge(get("twelve bytes"), bytes, step), "") << step;
+    EXPECT_EQ(judge(get("twelve bytez"), bytes, step), "answer: wrong bytes") << step;
+    EXPECT_EQ(judge(get("twelve"), bytes, step), "answer: wrong length") << step;
+  }
+  EXPECT_EQ(judge(get("a"), head + "1\r\na\r\n0\r\n", 100), "unfinished");
+  EXPECT_EQ(judge(get("a"), head + "1\r\nab\r\n", 100), "answer: bad chunk");
+  EXPECT_EQ(judge(get("a"), head + "x\r\n", 100), "answer: bad chunk");
+}
+
+TEST(AnswerReader, ComparesOnlyTheLengthOfAHead) {
+  Prepared request = get("four");
+  request.only_length = true;
+  EXPECT_EQ(judge(request, "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n", 9), "");
+  EXPECT_EQ(judge(request, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n", 9),
+            "answer: wrong length");
+  EXPECT_EQ(judge(request, "HTTP/1.1 404 Not Found\r\nContent-Length: 99\r\n\r\n", 9), "404 ");
+}
+
+TEST(AnswerReader, WantsTheETagAndTheEncryptionOfTheRequest) {
+  Prepared put;
+  put.etag = "abc";
+  EXPECT_EQ(judge(put, answer("200 OK\r\nETag: \"abc\"", ""), 9), "");
+  EXPECT_EQ(judge(put, answer("200 OK\r\nETag: \"abd\"", ""), 9), "answer: wrong ETag");
+  put.etag.clear();
+  put.encrypted = true;
+  EXPECT_EQ(judge(put, answer("200 OK\r\nX-Amz-Server-Side-Encryption: AES256", ""), 9), "");
+  EXPECT_EQ(judge(put, answer("200 OK", ""), 9), "answer: not encrypted");
+}
+
 TEST(AnswerReader, NamesS3Errors) {
   const std::string bytes =
       answer("503 Slow Down", "<?xml?><Error><Code>SlowDown</Code><Message>m</Message></Error>");

@@ -11,6 +11,8 @@ import subprocess
 import urllib.parse
 from collections.abc import Iterator
 
+import cluster
+
 LISTENING = "0A"  # the state of a socket in /proc/net/tcp
 
 
@@ -23,6 +25,7 @@ class Peer:
     endpoint: str  # A.B.C.D:PORT
     keys: dict[str, str]
     pids: list[int]  # whose CPU time counts
+    tls: bool = False
 
 
 def listeners(port: int) -> list[int]:
@@ -46,12 +49,12 @@ def listeners(port: int) -> list[int]:
 def find(url: str, pids: list[int] | None) -> Peer:
     try:
         parts = urllib.parse.urlsplit(url if "//" in url else "http://" + url)
-        port = parts.port or 80
+        port = parts.port or (443 if parts.scheme == "https" else 80)
         host = ipaddress.IPv4Address("127.0.0.1" if parts.hostname == "localhost" else parts.hostname)
     except ValueError as error:
         raise PeerError(f"{url} is no address of a server ({error}): write it as http://127.0.0.1:9000") from error
-    if parts.scheme != "http" or not host.is_loopback:
-        raise PeerError(f"{url}: the peer must run on this machine without TLS, as in http://127.0.0.1:9000")
+    if parts.scheme not in ("http", "https") or not host.is_loopback:
+        raise PeerError(f"{url}: the peer must run on this machine, as in http://127.0.0.1:9000 or with https")
     keys = {"access_key": os.environ.get("AWS_ACCESS_KEY_ID", ""),
             "secret_key": os.environ.get("AWS_SECRET_ACCESS_KEY", "")}
     if not all(keys.values()):
@@ -59,7 +62,7 @@ def find(url: str, pids: list[int] | None) -> Peer:
     pids = pids or listeners(port)
     if not pids:
         raise PeerError(f"no process of this user listens on port {port}: start the peer, or name it with --pids")
-    return Peer(f"{host}:{port}", keys, pids)
+    return Peer(f"{host}:{port}", keys, pids, parts.scheme == "https")
 
 
 def find_all(urls: str, pids: list[int] | None) -> dict[str, Peer]:
@@ -73,14 +76,17 @@ def find_all(urls: str, pids: list[int] | None) -> dict[str, Peer]:
 
 
 @contextlib.contextmanager
-def bare(client: str, port: int, data: str) -> Iterator[Peer]:
+def bare(client: str, port: int, data: str, tls: bool) -> Iterator[Peer]:
     """Runs the server of bench/client/bare_server.h."""
     endpoint = f"127.0.0.1:{port}"
     command = [client, "bare", "--listen", endpoint, "--data", data]
+    if tls:
+        certificate, key = cluster.load_or_make_certificate(data)
+        command += ["--certificate", certificate, "--key", key]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         try:
             if process.stdout is None or process.stdout.readline() != "READY\n":
                 raise PeerError("the bare server did not start, see above")
-            yield Peer(endpoint, {"access_key": "none", "secret_key": "none"}, [process.pid])
+            yield Peer(endpoint, {"access_key": "none", "secret_key": "none"}, [process.pid], tls)
         finally:
             process.kill()

@@ -13,7 +13,64 @@ import unittest.mock
 
 from support.world import BENCH_CLIENT, BINARY, ROOT, World, cluster
 
+BRIEFLY = ("--rounds", "1", "--seconds", "0.3", "--warm-up", "0")
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
+
+
+def keys_of(world: World) -> dict[str, str]:
+    keys = world.cluster.keys
+    return {"AWS_ACCESS_KEY_ID": keys["access_key"], "AWS_SECRET_ACCESS_KEY": keys["secret_key"]}
+
+
+class Client(unittest.TestCase):
+    """drumlin-bench notices objects that are not as it has left them."""
+
+    def setUp(self) -> None:
+        self.world = self.enterContext(World(1, tls=False))
+        self.s3 = self.world.s3()
+        self.state = os.path.join(self.world.directory, "state")
+
+    def errors(self, op: str, *arguments: str) -> list[str]:
+        done = subprocess.run([BENCH_CLIENT, "run", "--endpoints", f"{cluster.HOST}:{self.world.nodes[0].s3_port}", "--op", op,
+                               "--bytes", "100", "--keys", "8", "--connections", "2", "--warm-up", "0", "--seconds", "0.5",
+                               *arguments], env={**os.environ, **keys_of(self.world)}, stdout=subprocess.PIPE, check=True)
+        return list(json.loads(done.stdout)["errors"])
+
+    def names(self) -> list[str]:
+        return [each["Key"] for each in self.s3.list_objects_v2(Bucket="bench").get("Contents", [])]
+
+    def overwrite_all(self, size: int) -> None:
+        for name in self.names():
+            self.s3.put_object(Bucket="bench", Key=name, Body=bytes(size))
+
+    def test_ranges_and_encryption(self) -> None:
+        ranged = ("--ranged-bytes", "5000")
+        self.assertEqual(self.errors("range", *ranged, "--encrypt"), [])
+        self.overwrite_all(5000)
+        self.assertEqual(self.errors("range", *ranged, "--no-fill"), ["answer: wrong bytes"])
+        self.assertEqual(self.errors("range", *ranged, "--no-fill", "--encrypt"), ["answer: not encrypted"])
+
+    def test_chunks_are_stored_without_their_framing(self) -> None:
+        for payload in ("trailer", "chunks"):
+            size = ("--bytes", "1100000", "--keys", "1", "--bucket", payload)
+            self.assertEqual(self.errors("put", *size, "--payload", payload), [])
+            self.assertEqual(self.errors("get", *size, "--no-fill"), [])
+
+    def test_uploads_are_completed_or_aborted(self) -> None:
+        self.assertEqual(self.errors("parts", "--parts", "2", "--patience", "60"), ["400 EntityTooSmall"])
+        self.assertEqual(self.errors("parts", "--parts", "1", "--patience", "60", "--payload", "trailer"), [])
+        self.assertEqual(self.s3.head_object(Bucket="bench", Key=self.names()[0])["ContentLength"], 100)
+        self.assertNotIn("Uploads", self.s3.list_multipart_uploads(Bucket="bench"))
+
+    def test_a_changing_bucket(self) -> None:
+        known = ("--state", self.state, "--no-fill")
+        self.assertEqual(self.errors("mixed", "--state", self.state), [])
+        self.assertEqual(self.errors("random-put", *known), [])
+        self.assertEqual(self.errors("random-get", *known) + self.errors("random-list", *known), [])
+        self.overwrite_all(100)
+        self.assertEqual(self.errors("random-get", *known), ["answer: wrong bytes"])
+        self.s3.delete_object(Bucket="bench", Key=self.names()[0])
+        self.assertEqual(self.errors("random-list", *known), ["answer: a key is not listed"])
 
 
 class Bench(unittest.TestCase):
@@ -96,7 +153,7 @@ class Bench(unittest.TestCase):
             with unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID=keys["access_key"],
                                           AWS_SECRET_ACCESS_KEY=keys["secret_key"]):
                 report = self.bench("peers", peer.nodes[0].s3, *cell)["peers"]
-                self.bench("peers", "https://127.0.0.1:1", *cell, code=1)
+                self.bench("peers", peer.nodes[0].s3.replace("http:", "https:"), *cell, code=1)
         self.assertIn("without TLS", self.output)
         self.assertEqual([each["server"] for each in report], ["peer", "drumlin", "drumlin", "peer"])
         for each in report:
@@ -116,6 +173,40 @@ class Bench(unittest.TestCase):
             self.assertEqual(each["errors"], {})
             self.assertGreater(each["answers"], 0)
         self.assertIn("multiple of the fastest peer", self.output)
+
+    def test_all_cells_of_sdk_traffic(self) -> None:
+        report = self.bench("peers", "--bare", "--traffic", "sdk", "--connections", "2", "--keys", "2", *BRIEFLY)
+        self.assertEqual([each["errors"] for each in report["peers"] if each["errors"]], [])
+        ours = {each["name"]: each for each in report["peers"] if each["server"] == "drumlin"}
+        self.assertEqual(len(ours), len(report["summary"]))
+        self.assertEqual({each["op"] for each in ours.values()}, {"put", "get", "parts", "range", "mixed"})
+        self.assertEqual((ours["trailer-4k"]["payload"], ours["trailer-4k"]["tls"]), ("trailer", True))
+        self.assertTrue(ours["encrypted-get-4k"]["encrypt"])
+        for each in report["summary"]:
+            self.assertEqual("bare" in (*each["servers"], *each["unable"]), not each["cell"].startswith("mixed"))
+
+    def test_a_peer_that_cannot_do_a_cell_has_no_ratio(self) -> None:
+        with World(1, {"storage.kv": "memory"}, tls=True) as peer, unittest.mock.patch.dict(os.environ, keys_of(peer)):
+            plain, small, parts = self.bench("peers", peer.nodes[0].s3, "--cells", "signed-4k,trailer-4k,trailer-parts",
+                                             "--connections", "1", *BRIEFLY, "--seconds", "1")["summary"]
+        self.assertGreater(small["times_fastest_peer"], 0)
+        self.assertEqual((plain["times_fastest_peer"], parts["times_fastest_peer"]), (None, None))
+        self.assertIn("peer cannot do signed-4k x1: its URL is not http", self.output)
+        self.assertRegex(self.output, "peer cannot do trailer-parts x1: (400|501) ")
+
+    def test_a_peer_program_that_does_not_start(self) -> None:
+        for option in ("--minio", "--seaweedfs"):
+            self.bench("peers", option, "false", code=1)
+            self.assertIn("did not become ready", self.output)
+
+    def test_bad_options(self) -> None:
+        for words, complaint in (("load --cells tls-2k", "no cell is named tls-2k"), ("load --op got", "--op has no got"),
+                                 ("load --traffic sdk --bytes 1k", "take no --op"), ("idle --tls", "are for load"),
+                                 ("peers", "peers wants a URL")):
+            done = subprocess.run([sys.executable, os.path.join(ROOT, "tools", "bench"), "--no-build", *words.split()],
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(complaint, done.stderr)
 
     def test_many_users_beside_one(self) -> None:
         report, = self.bench("users", "--nodes", "1", "--users", "100", "--rounds", "1", "--kills", "2",
