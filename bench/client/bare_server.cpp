@@ -18,6 +18,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/check.h"
 #include "base/concurrency/guarded.h"
 #include "base/text/text.h"
 #include "bench/client/answer.h"
@@ -202,6 +203,8 @@ Status run_bare_server(const Address& address, const std::string& directory,
         SSL_CTX_use_PrivateKey_file(tls.get(), key.c_str(), SSL_FILETYPE_PEM) != 1) {
       return {Code::kInvalidArgument, "cannot use " + certificate + " and " + key + " for TLS"};
     }
+    // The fastest cipher, whichever the client prefers.
+    DRUMLIN_CHECK(SSL_CTX_set_ciphersuites(tls.get(), "TLS_AES_128_GCM_SHA256") == 1);
   }
   sockaddr_in name{};
   name.sin_family = AF_INET;

@@ -13,7 +13,7 @@ import socket
 import ssl
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import cluster
 from bench_peer import Peer, PeerError
@@ -52,9 +52,8 @@ def answers(port: int, path: str, certificate: str | None) -> bool:
 
 
 @contextlib.contextmanager
-def serving(command: list[str], variables: dict[str, str], data: str, port: int, health: str,
-            certificate: str | None) -> Iterator[int]:
-    """Its process, once it is healthy. It gets none of the user's settings, from the environment or from files."""
+def serving(command: list[str], variables: dict[str, str], data: str, ready: Callable[[], bool]) -> Iterator[int]:
+    """Its process, once it is ready. It gets none of the user's settings, from the environment or from files."""
     log = pathlib.Path(data, "peer.log")
     with log.open("wb") as output:
         try:
@@ -66,7 +65,7 @@ def serving(command: list[str], variables: dict[str, str], data: str, port: int,
     with process:
         try:
             deadline = time.monotonic() + READY_S
-            while not answers(port, health, certificate):
+            while not ready():
                 if process.poll() is not None or time.monotonic() > deadline:
                     tail = "\n".join(log.read_text(errors="replace").splitlines()[-10:])
                     raise PeerError(f"{command[0]} did not become ready; the end of its output:\n{tail}")
@@ -88,7 +87,7 @@ def minio(program: str, port: int, data: str, tls: bool) -> Iterator[Peer]:
                  "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off", "MINIO_BROWSER": "off"}
     endpoint = f"{cluster.HOST}:{port}"
     command = [program, "server", "--quiet", "--address", endpoint, "--certs-dir", data, os.path.join(data, "drive")]
-    with serving(command, variables, data, port, "/minio/health/cluster", certificate) as pid:
+    with serving(command, variables, data, lambda: answers(port, "/minio/health/cluster", certificate)) as pid:
         yield Peer(endpoint, keys, [pid], tls)
 
 
@@ -109,5 +108,10 @@ def seaweedfs(program: str, port: int, data: str, tls: bool) -> Iterator[Peer]:
     if tls:
         certificate, key = cluster.load_or_make_certificate(data)
         command += [f"-s3.cert.file={certificate}", f"-s3.key.file={key}"]
-    with serving(command, {}, data, port, "/healthz", certificate) as pid:
-        yield Peer(f"{cluster.HOST}:{port}", keys, [pid], tls)
+    with serving(command, {}, data, lambda: answers(port, "/healthz", certificate)) as pid:
+        try:
+            yield Peer(f"{cluster.HOST}:{port}", keys, [pid], tls)
+        finally:
+            for name, number in zip(SEAWEEDFS_PORTS, ports, strict=True):
+                if name.endswith(".grpc"):  # no option moves these sockets
+                    pathlib.Path(f"/tmp/seaweedfs-{name.partition('.')[0]}-grpc-{number}.sock").unlink(missing_ok=True)

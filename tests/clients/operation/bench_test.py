@@ -5,6 +5,7 @@ How fast anything was is printed and not judged.
 
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -13,7 +14,7 @@ import unittest.mock
 
 from support.world import BENCH_CLIENT, BINARY, ROOT, World, cluster
 
-BRIEFLY = ("--rounds", "1", "--seconds", "0.3", "--warm-up", "0")
+BRIEFLY = ("--rounds", "1", "--seconds", "0.5", "--warm-up", "0")
 PERCENTILES = ("p50", "p90", "p99", "p99.9", "max")
 
 
@@ -30,10 +31,11 @@ class Client(unittest.TestCase):
         self.s3 = self.world.s3()
         self.state = os.path.join(self.world.directory, "state")
 
-    def errors(self, op: str, *arguments: str) -> list[str]:
-        done = subprocess.run([BENCH_CLIENT, "run", "--endpoints", f"{cluster.HOST}:{self.world.nodes[0].s3_port}", "--op", op,
-                               "--bytes", "100", "--keys", "8", "--connections", "2", "--warm-up", "0", "--seconds", "0.5",
-                               *arguments], env={**os.environ, **keys_of(self.world)}, stdout=subprocess.PIPE, check=True)
+    def errors(self, op: str, *arguments: str, size: int = 100) -> list[str]:
+        command = [BENCH_CLIENT, "run", "--endpoints", f"{cluster.HOST}:{self.world.nodes[0].s3_port}", "--op", op,
+                   "--bytes", str(size), "--keys", "8", "--connections", "2", "--warm-up", "0", "--seconds", "0.5"]
+        done = subprocess.run([*command, *arguments], env={**os.environ, **keys_of(self.world)}, stdout=subprocess.PIPE,
+                              check=True)
         return list(json.loads(done.stdout)["errors"])
 
     def names(self) -> list[str]:
@@ -52,9 +54,9 @@ class Client(unittest.TestCase):
 
     def test_chunks_are_stored_without_their_framing(self) -> None:
         for payload in ("trailer", "chunks"):
-            size = ("--bytes", "1100000", "--keys", "1", "--bucket", payload)
-            self.assertEqual(self.errors("put", *size, "--payload", payload), [])
-            self.assertEqual(self.errors("get", *size, "--no-fill"), [])
+            self.assertEqual(self.errors("put", "--bucket", payload, "--payload", payload, size=1_100_000), [])
+            stored = self.s3.get_object(Bucket=payload, Key="key-00000000")["Body"].read()
+            self.assertEqual(len(stored), 1_100_000)
 
     def test_uploads_are_completed_or_aborted(self) -> None:
         self.assertEqual(self.errors("parts", "--parts", "2", "--patience", "60"), ["400 EntityTooSmall"])
@@ -199,10 +201,46 @@ class Bench(unittest.TestCase):
             self.bench("peers", option, "false", code=1)
             self.assertIn("did not become ready", self.output)
 
+    def test_an_aged_store_is_kept_and_checked_again(self) -> None:
+        with tempfile.TemporaryDirectory() as kept:
+            small = ("aged", "--objects", "300", "--new-objects", "100", "--connections", "2", "--settle", "0",
+                     "--keep", kept, *BRIEFLY)
+            report = self.bench(*small, "--caches", "warm")["aged"]
+            self.assertEqual([cell["op"] for cell in report["cells"]], ["get", "list", "put", "mixed"])
+            self.assertGreater(min(cell["ratio"] for cell in report["cells"]), 0)
+            self.assertGreater(report["aged"]["disk_per_byte"], 1)
+            self.assertGreater(report["aged"]["peak_mb_while_filling"], 0)
+            again = self.bench(*small, "--op", "get", "--caches", "cold")["aged"]
+            self.assertEqual((again["aged"]["reused"], again["cells"][0]["aged"]["errors"]), (True, 0))
+            self.bench(*small, "--objects", "301", code=1)
+            self.assertIn("was made with --objects 300", self.output)
+            state = pathlib.Path(kept, "state")
+            heading, _, generations = state.read_bytes().partition(b"\n")
+            state.write_bytes(heading + b"\n" + bytes(each and each % 254 + 1 for each in generations))
+            self.bench(*small, "--op", "get", "--caches", "warm", code=1)
+            self.assertIn("answer: wrong bytes", self.output)
+
+    def test_emptied(self) -> None:
+        report = self.bench("emptied", "--objects", "10,1200", "--settle", "0", "--idle-seconds", "0")["emptied"]
+        self.assertEqual([each["rounds"] for each in report], [1, 2])
+        for figure in ("cpu_ms", "first_listing_ms", "steady_listing_ms", "new_listing_ms"):
+            self.assertGreater(report[1][figure], 0)
+        self.assertIn("rows skipped", self.output)
+
+    def test_overload_counts_refusals_apart(self) -> None:
+        put, get = self.bench("overload", "--bytes", "1k", "--keys", "8", "--connections", "2,40", *BRIEFLY,
+                              "--set", "limits.max_connections=24", nodes=3)["overload"]
+        self.assertEqual((put["op"], get["op"], get["nodes"]), ("put", "get", 3))
+        few, many = get["connections"]["2"], get["connections"]["40"]
+        self.assertEqual(few["errors_per_second"], 0)
+        self.assertGreater(many["refusals_per_second"], 0)
+        self.assertEqual(get["share_of_best"], many["per_second"] / max(few["per_second"], many["per_second"]))
+
     def test_bad_options(self) -> None:
         for words, complaint in (("load --cells tls-2k", "no cell is named tls-2k"), ("load --op got", "--op has no got"),
                                  ("load --traffic sdk --bytes 1k", "take no --op"), ("idle --tls", "are for load"),
-                                 ("peers", "peers wants a URL")):
+                                 ("peers", "peers wants a URL"), ("aged --objects 0", "must be 1 or more"),
+                                 ("overload --op list", "has only put, get"), ("emptied --nodes 3", "one node")):
             done = subprocess.run([sys.executable, os.path.join(ROOT, "tools", "bench"), "--no-build", *words.split()],
                                   capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 2)
