@@ -9,8 +9,8 @@
 
 namespace drumlin::bench {
 
-inline constexpr size_t kListedKeys = 1000;        // of one page
-inline constexpr size_t kMostNames = 100'000'000;  // below it, names sort as their numbers do
+inline constexpr size_t kListedKeys = 1000;       // of one page
+inline constexpr size_t kMaxNames = 100'000'000;  // below it, names sort as their numbers do
 
 std::string object_name(size_t number);
 std::optional<size_t> number_of_object(std::string_view name);

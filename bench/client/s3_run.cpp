@@ -46,7 +46,7 @@ Result<LoadResult> run_churn(const S3Run& run, const Churn& churn, LoadOptions o
 }
 
 Result<LoadResult> run_on_inventory(const S3Run& run, Bucket& bucket, const LoadOptions& options) {
-  if (run.keys < options.workers || Inventory::first_name(run.keys) > kMostNames) {
+  if (run.keys < options.workers || Inventory::first_name(run.keys) > kMaxNames) {
     return Status(Code::kInvalidArgument,
                   "--op " + run.operation + " needs from --connections to 80 million --keys");
   }

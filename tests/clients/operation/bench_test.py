@@ -189,8 +189,9 @@ class Bench(unittest.TestCase):
 
     def test_a_peer_that_cannot_do_a_cell_has_no_ratio(self) -> None:
         with World(1, {"storage.kv": "memory"}, tls=True) as peer, unittest.mock.patch.dict(os.environ, keys_of(peer)):
-            plain, small, parts = self.bench("peers", peer.nodes[0].s3, "--cells", "signed-4k,trailer-4k,trailer-parts",
-                                             "--connections", "1", *BRIEFLY, "--seconds", "1")["summary"]
+            report = self.bench("peers", peer.nodes[0].s3, "--cells", "signed-4k,trailer-4k,trailer-parts",
+                                "--connections", "1", *BRIEFLY, "--seconds", "1")
+        plain, small, parts = report["summary"]
         self.assertGreater(small["times_fastest_peer"], 0)
         self.assertEqual((plain["times_fastest_peer"], parts["times_fastest_peer"]), (None, None))
         self.assertIn("peer cannot do signed-4k x1: its URL is not http", self.output)
@@ -237,9 +238,10 @@ class Bench(unittest.TestCase):
         self.assertEqual(get["share_of_best"], many["per_second"] / max(few["per_second"], many["per_second"]))
 
     def test_bad_options(self) -> None:
-        for words, complaint in (("load --cells tls-2k", "no cell is named tls-2k"), ("load --op got", "--op has no got"),
-                                 ("load --traffic sdk --bytes 1k", "take no --op"), ("idle --tls", "are for load"),
-                                 ("peers", "peers wants a URL"), ("aged --objects 0", "must be 1 or more"),
+        for words, complaint in (("load --cells tls-2k", "no cell is named tls-2k"),
+                                 ("load --op got", "--op has no got"), ("load --traffic sdk --bytes 1k", "no --op"),
+                                 ("idle --tls", "are for load"), ("peers", "peers wants a URL"),
+                                 ("aged --objects 0", "must be 1 or more"),
                                  ("overload --op list", "has only put, get"), ("emptied --nodes 3", "one node")):
             done = subprocess.run([sys.executable, os.path.join(ROOT, "tools", "bench"), "--no-build", *words.split()],
                                   capture_output=True, text=True, check=False)
