@@ -103,6 +103,7 @@ class Loop {
   void failed(Worker& worker, const std::string& what);
   bool judge(Worker& worker);
   void check_deadlines();
+  bool awaits_handshakes() const;
   void take_event(const epoll_event& event);
   void watch(Worker& worker, bool for_room);
   void count_error(const std::string& what) {
@@ -309,6 +310,14 @@ void Loop::take_event(const epoll_event& event) {
   }
 }
 
+// Until each worker has asked each endpoint once. Handshakes take milliseconds of CPU time each,
+// which is more than a short warm-up has.
+bool Loop::awaits_handshakes() const {
+  return tls_ && std::ranges::any_of(workers_, [&](const auto& worker) {
+           return worker->turn <= options_.endpoints.size();
+         });
+}
+
 Status Loop::start_measuring() {
   measuring_ = true;
   measuring_since_ = now_ = monotonic_ns();
@@ -331,10 +340,12 @@ Status Loop::end_measuring() {
 // Waits for the last answers: requests that nobody waits for would burden the next measurement.
 Result<LoadResult> Loop::run() {
   const uint64_t start = monotonic_ns();
+  uint64_t connected = start;
   const auto warm_up = static_cast<uint64_t>(options_.warm_up.count());
   const auto measured = static_cast<uint64_t>(options_.measured.count());
+  const auto patience = static_cast<uint64_t>(options_.patience.count());
   const auto afterwards = static_cast<uint64_t>(options_.afterwards.count());
-  if (options_.each_once || warm_up == 0) DRUMLIN_TRY(start_measuring());
+  if (options_.each_once || (warm_up == 0 && !tls_)) DRUMLIN_TRY(start_measuring());
   for (auto& worker : workers_)
     begin(*worker);
   uint64_t looked = start;
@@ -345,7 +356,13 @@ Result<LoadResult> Loop::run() {
         ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), pause_ms());
     now_ = monotonic_ns();
     if (!options_.each_once) {
-      if (!measuring_ && !over_ && now_ - start >= warm_up) DRUMLIN_TRY(start_measuring());
+      if (!measuring_ && !over_) {
+        if (now_ - start < patience && awaits_handshakes()) {
+          connected = now_;
+        } else if (now_ - connected >= warm_up) {
+          DRUMLIN_TRY(start_measuring());
+        }
+      }
       if (measuring_ && now_ - measuring_since_ >= measured) DRUMLIN_TRY(end_measuring());
       if (over_ && now_ > over_since_ + afterwards) break;
     } else if (options_.on_progress && now_ - told >= kProgressNs) {

@@ -21,7 +21,8 @@ struct LoadOptions {
   std::vector<Address> endpoints;
   bool tls = false;
   size_t workers = 1;
-  // Either a time, of which answers of the warm-up do not count, ...
+  // Either a time, of which answers of the warm-up do not count (it begins after the handshakes of
+  // TLS), ...
   Duration warm_up{};
   Duration measured{};
   // ... or until the workload ends, or has an error. A request that is told to slow down is sent
