@@ -142,6 +142,7 @@ class SimKv final : public kv::Kv, private kv::Upkeep {
     const HookScope scope(jobs_->hooks());
     return inner_->upkeep().tidy();
   }
+  void end_period() override { inner_->upkeep().end_period(); }
   Status damage() const override { return inner_->upkeep().damage(); }
   std::shared_ptr<Jobs> jobs_;
   std::unique_ptr<rocksdb::Env> env_;

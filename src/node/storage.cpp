@@ -99,6 +99,8 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   options.cached_rows = shard::is_worth_caching;
   options.write_buffer_bytes = config.kv_write_buffer_bytes;
   options.max_open_files = config.kv_max_open_files;
+  options.min_compacted_tombstones = runtime.buggify(
+      "kv.early_compaction", options.min_compacted_tombstones, uint64_t{1}, uint64_t{200});
   observe::Counter& skipped = metrics.counter(
       "drumlin_store_rows_skipped_total",
       "Removed or overwritten rows that scans of the key-value store have stepped over");

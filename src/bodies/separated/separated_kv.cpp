@@ -189,6 +189,7 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
     tidied_below_ = below_->upkeep().untidy(tight_) && !(tidied_below_ && values_->untidy(tight_));
     return tidied_below_ ? below_->upkeep().tidy() : values_->tidy(*this);
   }
+  void end_period() override { below_->upkeep().end_period(); }
   Status damage() const override { return below_->upkeep().damage(); }
   std::vector<std::string> take_damaged() override { return damage_->take(); }
   Result<kv::FileFindings> check_files(bool begins) override {

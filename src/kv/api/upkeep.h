@@ -54,6 +54,9 @@ class Upkeep {
   // Does one step of garbage collection: frees unused space, or drops dead rows that slow cursors
   // down. Blocks: only in an offload job, and in one at a time.
   virtual Status tidy() { return {}; }
+  // To be called every few seconds. Some work of tidy() waits until the removals that cause it have
+  // paused for a whole period. Cheap and thread-safe.
+  virtual void end_period() {}
 
   // --- Damage
 

@@ -21,6 +21,7 @@
 #include "kv/rocksdb/empty_ranges.h"
 #include "kv/rocksdb/manifest.h"
 #include "kv/rocksdb/pending_rows.h"
+#include "kv/rocksdb/removal_counts.h"
 #include "kv/rocksdb/row_cache.h"
 #include "kv/rocksdb/working_space.h"
 
@@ -172,6 +173,7 @@ class Waste {
 struct DeadRows {
   Waste waste;
   const std::function<void(uint64_t)> on_skipped;
+  RemovalCounts removals;
   EmptyRanges ranges = {};
 };
 
@@ -236,8 +238,7 @@ class RocksCursor final : public Cursor {
     }
     count_skips(skips);
     if (!it_->status().ok()) return;
-    dead_.ranges.found_empty({valid() ? std::string(key()) + '\0' : lower_, from_},
-                             skips_of_thread() - skips, horizon_);
+    found_empty({valid() ? std::string(key()) + '\0' : lower_, from_}, skips);
   }
   std::string_view key() const override {
     DRUMLIN_CHECK(valid());
@@ -285,8 +286,13 @@ class RocksCursor final : public Cursor {
     count_skips(skips);
     if (!it_->status().ok()) return;
     // A range without an end is not noted: requests always have one.
-    dead_.ranges.found_empty({from_, valid() ? std::string(key()) : upper_},
-                             skips_of_thread() - skips, horizon_);
+    found_empty({from_, valid() ? std::string(key()) : upper_}, skips);
+  }
+  void found_empty(const EmptyRanges::Range& range, uint64_t skips_before) {
+    if (range.end <= range.begin) return;
+    const uint64_t tombstones = std::max(skips_of_thread(), skips_before) - skips_before;
+    dead_.ranges.found_empty(range, tombstones, horizon_);
+    dead_.removals.found(range.begin, range.end, tombstones);
   }
 
   std::shared_ptr<Failure> failure_;
@@ -360,7 +366,8 @@ class RocksKv final : public Kv, private Upkeep {
         path_(options.path),
         rows_(options.row_cache_bytes, options.cached_rows),
         pending_(options.write_buffer_bytes / kTablesPerWriteBuffer),
-        dead_{Waste(db_->GetOptions().write_buffer_size), options.on_rows_skipped},
+        dead_{Waste(db_->GetOptions().write_buffer_size), options.on_rows_skipped,
+              RemovalCounts(options.min_compacted_tombstones)},
         space_(*db_, options) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
@@ -389,14 +396,12 @@ class RocksKv final : public Kv, private Upkeep {
     DRUMLIN_TRY(failure_->get());
     if (access == Access::kBlocking || !pending_.add(batch))
       DRUMLIN_TRY(write_through(batch, access, write_options(access)));
-    rows_.written(batch);
-    space_.wrote(batch);
+    wrote(batch);
     return {};
   }
   Status write_logged(const Batch& batch) override {
     DRUMLIN_TRY(write_through(batch, Access::kBlocking, rocksdb::WriteOptions()));
-    rows_.written(batch);
-    space_.wrote(batch);
+    wrote(batch);
     return {};
   }
   Status sync_log() override {
@@ -423,15 +428,23 @@ class RocksKv final : public Kv, private Upkeep {
   Room room_needed() const override { return space_.needed(); }
   bool untidy(bool tight) const override {
     tight_ = tight;
-    return tight ? space_.purge_due() : dead_.waste.worth_a_flush();
+    if (tight) return space_.purge_due();
+    return dead_.waste.worth_a_flush() || dead_.removals.due() || space_.has_chosen_tables();
   }
   Status tidy() override {
-    if (!tight_ || !space_.purge_due()) return flush();
-    rocksdb::Status done;
-    if (!space_.purge_some(done)) return {Code::kNoSpace, "no room for a compaction of RocksDB"};
+    const bool purges = tight_ && space_.purge_due();
+    if (!purges && !space_.has_chosen_tables()) {
+      if (dead_.removals.due()) space_.choose_tables(dead_.removals);
+      // The tombstones may still be in the write buffers.
+      return space_.has_chosen_tables() || dead_.waste.worth_a_flush() ? flush() : Status();
+    }
+    rocksdb::Status done = purges ? rocksdb::Status::OK() : space_.drop_tombstones();
+    if (purges && !space_.purge_some(done))
+      return {Code::kNoSpace, "no room for a compaction of RocksDB"};
     DRUMLIN_TRY(failure_->get());
     return failure_->seen(done);
   }
+  void end_period() override { dead_.removals.end_period(); }
   Status damage() const override { return failure_->damage(); }
   bool write_back_due() const override { return pending_.due() && failure_->get().ok(); }
   Status write_back() override {
@@ -439,6 +452,11 @@ class RocksKv final : public Kv, private Upkeep {
     return write_pending(Access::kBlocking);
   }
 
+  void wrote(const Batch& batch) {
+    rows_.written(batch);
+    space_.wrote(batch);
+    dead_.removals.wrote(batch);
+  }
   // Called in writing_.
   Status write_pending(Access access) const {
     DRUMLIN_TRY(failure_->get());

@@ -62,6 +62,7 @@ struct RocksOptions {
   std::function<Status()> before_flush;
   // Told by each cursor, on its thread, how many removed or overwritten rows it has stepped over.
   std::function<void(uint64_t rows)> on_rows_skipped;
+  uint64_t min_compacted_tombstones = 8192;  // see removal_counts.h
   // See working_space.h.
   struct Space {
     uint64_t compaction_bytes = 0;         // the most that one may write. 0: space is not managed

@@ -30,6 +30,17 @@ std::optional<std::string> end_of_next_table(rocksdb::DB& db, const std::string&
   return std::nullopt;
 }
 
+rocksdb::Status compact(rocksdb::DB& db, const RemovalCounts::Span& span) {
+  const rocksdb::Slice begin(span.first);
+  const rocksdb::Slice end = span.last ? rocksdb::Slice(*span.last) : rocksdb::Slice();
+  rocksdb::CompactRangeOptions how;
+  how.exclusive_manual_compaction = false;
+  how.allow_write_stall = true;  // otherwise it waits for compactions that may be paused
+  // Tombstones may have reached the last level while a snapshot still needed their rows.
+  how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  return db.CompactRange(how, &begin, span.last ? &end : nullptr);
+}
+
 // A compaction of level 0 takes all its tables, whatever max_compaction_bytes says. If large values
 // make these tables large, writes must wait for it before there are many.
 void limit_level_zero(rocksdb::DB& db, uint64_t compaction_bytes) {
@@ -138,14 +149,7 @@ bool WorkingSpace::purge_some(rocksdb::Status& status) {
   }
   if (!has_room()) return false;
   const std::optional<std::string> last = end_of_next_table(db_, purge_from_);
-  const rocksdb::Slice begin(purge_from_);
-  const rocksdb::Slice end = last ? rocksdb::Slice(*last) : rocksdb::Slice();
-  rocksdb::CompactRangeOptions how;
-  how.exclusive_manual_compaction = false;
-  how.allow_write_stall = true;  // otherwise it waits for compactions that may be paused
-  // Tombstones may have reached the last level while a snapshot still needed their rows.
-  how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  status = db_.CompactRange(how, &begin, last ? &end : nullptr);
+  status = compact(db_, {purge_from_, last});
   if (!status.ok()) return true;
   purge_from_ = last ? *last + '\0' : std::string();
   // After a purge that has changed the size, the tombstones that came meanwhile are counted.
@@ -154,6 +158,28 @@ bool WorkingSpace::purge_some(rocksdb::Status& status) {
     measure();
   }
   return true;
+}
+
+void WorkingSpace::choose_tables(RemovalCounts& removals) {
+  rocksdb::ColumnFamilyMetaData all;
+  db_.GetColumnFamilyMetaData(&all);
+  const rocksdb::LevelMetaData& lowest = all.levels.back();
+  std::vector<RemovalCounts::Table> tables;
+  for (const rocksdb::SstFileMetaData& table : lowest.files)
+    tables.push_back(
+        {table.largestkey, table.size + ((all.size - lowest.size) / lowest.files.size())});
+  if (tables.empty()) tables.push_back({{}, all.size});
+  chosen_ = removals.take_spans(tables);
+  has_chosen_ = !chosen_.empty();
+}
+
+rocksdb::Status WorkingSpace::drop_tombstones() {
+  const bool fits = space_.compaction_bytes == 0 || has_room();
+  const rocksdb::Status status = fits ? compact(db_, chosen_.back()) : rocksdb::Status::OK();
+  chosen_.pop_back();
+  has_chosen_ = !chosen_.empty();
+  measure();
+  return status;
 }
 
 }  // namespace drumlin::kv

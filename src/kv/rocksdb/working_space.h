@@ -5,7 +5,9 @@
 // disk full. So compactions are limited in size, and paused while the largest would not fit.
 //
 // A removal is only a small tombstone, which starts no compaction. A purge compacts the whole
-// store, one table of the last level at a time, once there are enough tombstones.
+// store, one table of the last level at a time, once there are enough tombstones. That is for a
+// disk that is short of space. Otherwise only tables with many tombstones are compacted, after the
+// removals have ended (removal_counts.h).
 //
 // Callable from any thread.
 #pragma once
@@ -16,9 +18,11 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/concurrency/flag_lock.h"
 #include "kv/api/kv.h"
+#include "kv/rocksdb/removal_counts.h"
 #include "kv/rocksdb/rocksdb.h"
 
 namespace drumlin::kv {
@@ -35,6 +39,7 @@ class WorkingSpace {
   void wrote(const Batch& batch);
   Upkeep::Room needed() const;
   bool purge_due() const { return purge_due_; }
+  bool has_chosen_tables() const { return has_chosen_; }
 
   // These block.
 
@@ -44,6 +49,10 @@ class WorkingSpace {
   // One step of a purge, if that is worth it. For one thread at a time. `status` is RocksDB's.
   // False: the disk has no room for it.
   bool purge_some(rocksdb::Status& status);
+  // Chooses the tables for drop_tombstones(). For the same thread.
+  void choose_tables(RemovalCounts& removals);
+  // Compacts the next of them, unless the disk has no room. REQUIRES: has_chosen_tables().
+  rocksdb::Status drop_tombstones();
 
  private:
   void measure();
@@ -60,6 +69,8 @@ class WorkingSpace {
   LockFlag pausing_;  // protects paused_
   bool paused_;
   std::string purge_from_;  // empty: no purge is in progress
+  std::vector<RemovalCounts::Span> chosen_;
+  std::atomic<bool> has_chosen_ = false;
 };
 
 }  // namespace drumlin::kv

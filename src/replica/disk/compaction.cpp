@@ -11,6 +11,7 @@ namespace {
 constexpr uint64_t kSooner = 8;
 constexpr uint64_t kPieces = 16;  // parts in which a flush is prepared
 constexpr Duration kTightFlushInterval = 2s;
+constexpr Duration kUpkeepPeriod = 5s;
 constexpr Duration kTidyWarningInterval = 60s;
 constexpr uint64_t kNearTheReserve = 64 << 20;  // more than any write
 
@@ -57,6 +58,10 @@ bool Compaction::write_back_due() const {
 }
 
 void Compaction::look() {
+  if (services_.runtime.clock().now() >= period_ends_) {
+    period_ends_ = after(services_.runtime.clock(), kUpkeepPeriod);
+    services_.kv.upkeep().end_period();
+  }
   if (due() || ahead_due()) wanted_.notify_one();
   if (may_tidy()) tidying_wanted_.notify_one();
   if (write_back_due()) write_back_wanted_.notify_one();

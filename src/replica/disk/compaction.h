@@ -72,6 +72,7 @@ class Compaction {
   uint64_t ahead_at_bytes_ = 0;
   Instant flushed_at_{};
   Instant written_back_at_{};
+  Instant period_ends_{};  // see kv::Upkeep::end_period()
   std::set<GroupId> to_drop_;
   bool pressed_ = false;
   bool flushing_ = false;  // until the log is cut
