@@ -63,7 +63,11 @@ Result<ObjectParts> list_after(Context& c, const BodyId& body) {
   SharedBody shared = found.value_or(SharedBody{1});
   ++shared.owners;
   c.write(row, shared);
-  return ObjectParts{{}, body, list.count()};
+  ObjectParts out{{}, body, list.count()};
+  if (c.state.level >= kShortcuts) {
+    DRUMLIN_ASSIGN(out.shortcut, shortcut_after(c.rows, c.keys, list));
+  }
+  return out;
 }
 
 uint64_t begin_draft(Context& c, uint64_t node, uint64_t boot) {

@@ -29,6 +29,7 @@ void fields(A& a, ObjectParts& v) {
   a(v.parts);
   a.required(128, "appended parts", v.previous, kAppends);
   a.added(1, v.earlier, kAppends);
+  a.added(2, v.shortcut, kShortcuts);
 }
 template <typename A>
 void fields(A& a, SharedBody& v) {

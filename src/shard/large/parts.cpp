@@ -24,17 +24,48 @@ Result<ObjectParts> list_of(const kv::View& view, const Keys& keys, const BodyId
 
 namespace {
 
-// The last parts of a body, in order, which have at least `bytes`. Each append costs one row, so a
-// reader of the end of an object does not read the others.
+uint64_t own_bytes(const ObjectParts& list) {
+  uint64_t out = 0;
+  for (const ObjectPart& part : list.parts)
+    out += part.size;
+  return out;
+}
+
+// REQUIRES: the list has a previous body.
+ObjectParts::Shortcut longest_step(const ObjectParts& list) {
+  return list.shortcut.value_or(ObjectParts::Shortcut{list.previous.value()});
+}
+
+// A body in the chain of an object's appends.
+struct Link {
+  BodyId body;
+  uint64_t end = 0;  // the offset in the object at which its parts end
+};
+
+// The earliest body of the chain that has all bytes before `wanted_end`.
+Result<Link> link_for(const kv::View& view, const Keys& keys, Link at, uint64_t wanted_end) {
+  while (at.body.kind == BodyKind::kParts && at.end > wanted_end) {
+    DRUMLIN_ASSIGN(const ObjectParts list, list_of(view, keys, at.body, false));
+    const uint64_t begin = at.end - std::min(at.end, own_bytes(list));
+    if (!list.previous || begin < wanted_end) break;
+    const ObjectParts::Shortcut far = longest_step(list);
+    at = begin - wanted_end >= far.bytes ? Link{far.body, begin - far.bytes}
+                                         : Link{*list.previous, begin};
+  }
+  return at;
+}
+
+// The last parts of the body `id`, in order, which have at least `bytes`. `whole`: the body of the
+// object, which may have later parts.
 Result<std::vector<ObjectPart>> last_parts(const kv::View& view, const Keys& keys, const BodyId& id,
-                                           bool sealed, uint64_t bytes) {
+                                           const BodyId& whole, bool sealed, uint64_t bytes) {
   std::vector<ObjectPart> out;
   uint64_t found = 0;
   for (std::optional<BodyId> next = id; next && found < bytes;) {
     DRUMLIN_ASSIGN(ObjectParts list, list_of(view, keys, *next, sealed));
     for (auto part = list.parts.rbegin(); part != list.parts.rend(); ++part) {
       found += part->size;
-      if (*next != id && part->number == 0) part->number = 1;  // it is no longer the only one
+      if (*next != whole && part->number == 0) part->number = 1;  // it is no longer the only one
       out.push_back(std::move(*part));
     }
     next = list.previous;
@@ -45,9 +76,24 @@ Result<std::vector<ObjectPart>> last_parts(const kv::View& view, const Keys& key
 
 }  // namespace
 
+Result<std::optional<ObjectParts::Shortcut>> shortcut_after(const kv::View& view, const Keys& keys,
+                                                            const ObjectParts& former) {
+  const std::optional<ObjectParts::Shortcut> none;
+  if (!former.previous) return none;
+  const ObjectParts::Shortcut first = longest_step(former);
+  if (first.body.kind != BodyKind::kParts) return none;
+  DRUMLIN_ASSIGN(const ObjectParts middle, list_of(view, keys, first.body, false));
+  if (!middle.previous) return none;
+  const ObjectParts::Shortcut second = longest_step(middle);
+  if (first.steps != second.steps) return none;
+  return std::optional(
+      ObjectParts::Shortcut{second.body, 1 + first.steps + second.steps,
+                            own_bytes(former) + first.bytes + own_bytes(middle) + second.bytes});
+}
+
 Result<std::vector<ObjectPart>> parts_of(const kv::View& view, const Keys& keys, const BodyId& id,
                                          bool sealed) {
-  return last_parts(view, keys, id, sealed, UINT64_MAX);
+  return last_parts(view, keys, id, id, sealed, UINT64_MAX);
 }
 
 Result<std::string> with_parts(const kv::View& view, const Keys& keys, std::string_view answer,
@@ -56,14 +102,15 @@ Result<std::string> with_parts(const kv::View& view, const Keys& keys, std::stri
   if (!reply.object) return encode(reply);
   const ObjectRecord& object = *reply.object;
   const bool whole = first == 0 && count == object.size;
+  DRUMLIN_ASSIGN(const Link last, link_for(view, keys, {object.body, object.size}, first + count));
   DRUMLIN_ASSIGN(std::vector<ObjectPart> all,
-                 last_parts(view, keys, object.body, !object.attributes.seal.empty(),
-                            whole ? UINT64_MAX : object.size - first));
+                 last_parts(view, keys, last.body, object.body, !object.attributes.seal.empty(),
+                            whole ? UINT64_MAX : last.end - first));
   if (whole) {
     reply.parts = std::move(all);
     return encode(reply);
   }
-  uint64_t at = object.size;
+  uint64_t at = last.end;
   for (const ObjectPart& part : all)
     at -= std::min(at, part.size);
   for (ObjectPart& part : all) {

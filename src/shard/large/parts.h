@@ -1,6 +1,7 @@
 // Which large bodies an object consists of (types.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,11 @@ namespace drumlin::shard {
 // The body's own parts, without those of ObjectParts::previous; none for an inline body. `sealed`:
 // the object is encrypted. kCorrupt: the row that describes the body is missing.
 Result<ObjectParts> list_of(const kv::View& view, const Keys& keys, const BodyId& id, bool sealed);
+
+// The shortcut of a list that follows `former`, if it gets one: it joins two equally long steps,
+// which gives lengths of 2^n - 1 (Myers, "An applicative random-access stack", 1983). Reads one row.
+Result<std::optional<ObjectParts::Shortcut>> shortcut_after(const kv::View& view, const Keys& keys,
+                                                            const ObjectParts& former);
 
 // All parts in order. The same otherwise.
 Result<std::vector<ObjectPart>> parts_of(const kv::View& view, const Keys& keys, const BodyId& id,

@@ -95,9 +95,20 @@ struct ObjectPart {
 
 // Stored.
 struct ObjectParts {
+  // Leads to a body further down the chain of `previous`, so that a reader finds an offset in a
+  // number of steps that is logarithmic in the appends. See shortcut_after() in parts.h.
+  struct Shortcut {
+    BodyId body;
+    uint32_t steps = 1;  // along `previous`
+    uint64_t bytes = 0;  // in the lists that it passes over
+    bool operator==(const Shortcut&) const = default;
+    void fields(auto& a) { a(body, steps, bytes); }
+  };
+
   std::vector<ObjectPart> parts;
   std::optional<BodyId> previous = {};  // the body whose parts come before these; never inline
   uint32_t earlier = 0;                 // how many parts that has
+  std::optional<Shortcut> shortcut = {};
 
   uint32_t count() const { return earlier + static_cast<uint32_t>(parts.size()); }
 };

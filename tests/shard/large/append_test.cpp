@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "shard/invariants/check_rows.h"
 #include "shard/large/body_owners.h"
+#include "shard/large/parts.h"
 #include "tests/shard/replica.h"
 
 namespace drumlin::shard::test {
@@ -71,6 +72,58 @@ TEST_F(AppendTest, AReaderOfAnEarlierLengthKeepsItsPartsAfterTheDeletion) {
   EXPECT_EQ(check_rows(r.kv, r.shard.keys()).value(), "");
   r.run(ReleaseHeld{kIncarnation, {shorter}});
   EXPECT_EQ(r.applied.gone, Bodies{first});
+}
+
+// Counts the rows that are read.
+struct CountingView final : kv::View {
+  explicit CountingView(const kv::View& all) : rows(all) {}
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    ++reads;
+    return rows.get(key);
+  }
+  std::unique_ptr<kv::Cursor> cursor(std::string_view lower,
+                                     std::string_view upper) const override {
+    return rows.cursor(lower, upper);
+  }
+  const kv::View& rows;
+  mutable size_t reads = 0;
+};
+
+TEST_F(AppendTest, ARangeOfTenThousandAppendsReadsFewRows) {
+  constexpr size_t kBeforeTheUpgrade = 20;
+  open(Versioning::kNever);
+  Rng rng(1);
+  Bodies all;
+  std::vector<uint64_t> ends;
+  while (all.size() < kMaxParts) {
+    for (uint32_t level = kPins; all.size() == kBeforeTheUpgrade && level <= kShortcuts; ++level)
+      r.run(RaiseLevel{level, std::string(kFeatures.at(level))});
+    const uint64_t size = rng.between(1, 4);
+    all.push_back(append(size));
+    ends.push_back((ends.empty() ? 0 : ends.back()) + size);
+  }
+  const std::string answer = encode(r.get("k"));
+  const auto part_with = [&](uint64_t offset) {
+    return all.begin() + (std::ranges::upper_bound(ends, offset) - ends.begin());
+  };
+  for (uint64_t first = 0; first < ends.back(); first += rng.between(1, 12)) {
+    const uint64_t count = std::min(rng.between(1, 9), ends.back() - first);
+    const CountingView view(r.kv);
+    const auto parts =
+        decode_get_object_reply(with_parts(view, r.shard.keys(), answer, first, count).value())
+            .value()
+            .parts;
+    Bodies found;
+    uint64_t end = 0;
+    for (const ObjectPart& part : parts) {
+      end += part.size;
+      if (part.body != 0) found.push_back(part.body);
+    }
+    const auto last = part_with(first + count - 1);
+    ASSERT_EQ(found, Bodies(part_with(first), last + 1)) << first << " " << count;
+    ASSERT_EQ(end, ends[last - all.begin()]);
+    ASSERT_LE(view.reads, found.size() + 40 + kBeforeTheUpgrade) << first;
+  }
 }
 
 TEST_F(AppendTest, AddsAPartAndKeepsTheMetadata) {
