@@ -24,7 +24,6 @@ constexpr size_t kSmallestPull = 64;
 constexpr size_t kLargestPull = 8192;
 constexpr size_t kMaxChangesInFlight = 32'768;  // to one receiver
 
-// A scan becomes due without any change, so no backlog would show it.
 bool has_scans(const router::Backlogs::Name& route) {
   return route.second.starts_with(shard::kReplicationConsumer);
 }
@@ -96,6 +95,7 @@ void DeliveryLoop::run() {
       discover().ignore();
     } else {
       declared_.reset();
+      resting_.clear();
     }
   }
 }
@@ -103,16 +103,32 @@ void DeliveryLoop::run() {
 void DeliveryLoop::note_epoch(uint64_t site_epoch) {
   if (site_epoch <= site_epoch_) return;
   site_epoch_ = site_epoch;
+  resting_.clear();
   former_leases_end_ = after(c_.runtime.clock(), kLease);
+}
+
+bool DeliveryLoop::may_have_a_scan(const Route& route, uint64_t leadership) const {
+  if (!has_scans(route)) return false;
+  const auto found = resting_.find(route);
+  const shard::BucketRecord* const bucket = declared_->find(route.first);
+  if (found == resting_.end() || bucket == nullptr) return true;
+  const Rest& rest = found->second;
+  return rest.to->replaced.cancelled() || rest.incarnation != bucket->incarnation ||
+         rest.epoch != bucket->epoch || rest.leadership != leadership || rest.next_scan <= c_.now();
 }
 
 Status DeliveryLoop::discover() {
   router::Backlogs& backlogs = c_.router.backlogs();
-  DRUMLIN_ASSIGN(declared_, backlogs.declared(c_.deadline()));
+  DRUMLIN_ASSIGN(auto declared, backlogs.declared(c_.deadline()));
+  if (std::exchange(declared_, declared) != declared) {
+    std::erase_if(resting_,
+                  [&](const auto& each) { return !declared->consumers.contains(each.first); });
+  }
+  const uint64_t leadership = backlogs.leadership();
   if (c_.runtime.buggify("remote.no_waiting_routes")) max_waiting_ = 0;
   bool has_others = false;
   for (const Route& route : declared_->consumers) {
-    if (has_scans(route) || served_.size() < max_waiting_) {
+    if (served_.size() < max_waiting_ || may_have_a_scan(route, leadership)) {
       start(route);
     } else {
       has_others = true;
@@ -128,6 +144,7 @@ Status DeliveryLoop::discover() {
 void DeliveryLoop::start(const Route& route) {
   const EntryPtr to = c_.directory.receiver_of(route.second);
   if (!to || to->record.paused || !c_.may_send_to(*to) || !served_.insert(route).second) return;
+  resting_.erase(route);
   c_.runtime.spawn("deliveries", [this, route, to] {
     serve(route, to);
     served_.erase(route);
@@ -148,11 +165,20 @@ void DeliveryLoop::serve(const Route& route, const EntryPtr& to) {
     const uint64_t takeovers = c_.router.site().known().record.takeovers;
     if (to->server) pull.scan_salt = Work::scan_salt(*to, takeovers);
     const Instant lease_end = after(c_.runtime.clock(), kLease);
+    const uint64_t site_epoch = site_epoch_;
+    const uint64_t leadership = has_scans(route) ? c_.router.backlogs().leadership() : 0;
     auto pulled = c_.router.ask(std::move(pull), c_.call(kPullWait));
     if (!pulled.ok()) return;
     if (!pulled->each.empty()) worked = c_.runtime.clock().now();
-    const bool is_idle = !has_scans(route) && c_.runtime.clock().now() - worked > kIdleAfter;
-    if (is_idle && served_.size() > max_waiting_) return;
+    if (c_.runtime.clock().now() - worked > kIdleAfter && served_.size() > max_waiting_) {
+      if (!has_scans(route)) return;
+      if (pulled->next_scan && site_epoch == site_epoch_) {
+        c_.runtime.probe("replication.rests");
+        const shard::BucketRecord& seen = pulled->bucket;
+        resting_[route] = {to, seen.incarnation, seen.epoch, leadership, *pulled->next_scan};
+        return;
+      }
+    }
     const auto record = std::make_shared<const shard::BucketRecord>(std::move(pulled->bucket));
     for (store::Delivery& delivery : pulled->each) {
       const size_t count = delivery.changes.size();

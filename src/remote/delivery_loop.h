@@ -8,8 +8,11 @@
 //
 // A few consumers wait in their partitions, and get each change at once. That costs a read per
 // partition and second, so any others are served only after a backlog was found, within a second.
+// A scan of bucket replication becomes due without any change. So such a consumer is also served
+// when its scan is due, and whenever something has changed on which that time depends.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -65,6 +68,15 @@ class DeliveryLoop {
 
  private:
   using Route = router::Backlogs::Name;
+  // What a consumer has last seen, when it had no work.
+  struct Rest {
+    EntryPtr to;
+    uint64_t incarnation = 0;  // these two: of the bucket
+    uint64_t epoch = 0;
+    uint64_t leadership = 0;
+    WallTime next_scan;
+  };
+  bool may_have_a_scan(const Route& route, uint64_t leadership) const;
   void note_epoch(uint64_t site_epoch);
   Status discover();
   void start(const Route& route);
@@ -74,9 +86,10 @@ class DeliveryLoop {
   Context& c_;
   std::shared_ptr<const router::Backlogs::Declared> declared_;  // null: deliveries rest
   size_t max_waiting_ = 16;
-  std::set<Route> served_;       // while a fiber runs
-  uint64_t site_epoch_ = 0;      // with the takeovers
-  Instant former_leases_end_{};  // those of the primary before that
+  std::set<Route> served_;         // while a fiber runs
+  std::map<Route, Rest> resting_;  // those with scans that are not served
+  uint64_t site_epoch_ = 0;        // with the takeovers
+  Instant former_leases_end_{};    // those of the primary before that
 };
 
 }  // namespace drumlin::remote

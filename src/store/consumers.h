@@ -37,6 +37,9 @@ struct Delivery {
 struct Deliveries {
   shard::BucketRecord bucket;
   std::vector<Delivery> each;  // empty: no change arrived in time
+  // Set if there are no deliveries, and no partition is leased: the time at which the first Scan
+  // becomes due; max: never. Only a worker of these partitions can change that.
+  std::optional<WallTime> next_scan = {};
 };
 // Leases partitions that have changes, up to about `limit` changes in total. An unreachable
 // partition does not delay the others.

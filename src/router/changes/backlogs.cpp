@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format/archive.h"
+#include "base/hash/digest.h"
 #include "router/ask_shard.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
@@ -39,6 +40,23 @@ Result<std::shared_ptr<const Backlogs::Declared>> Backlogs::declared(Instant dea
   }
   declared_ = std::make_shared<const Declared>(std::move(next));
   return declared_;
+}
+
+const shard::BucketRecord* Backlogs::Declared::find(std::string_view bucket) const {
+  const auto found = std::ranges::lower_bound(*records, bucket, {}, &shard::BucketRecord::name);
+  return found != records->end() && found->name == bucket ? &*found : nullptr;
+}
+
+uint64_t Backlogs::leadership() const {
+  std::string all;
+  Writer writer(all);
+  for (uint32_t shard = 0; shard < known_.size(); ++shard) {
+    if (local_.leader(shard) != self_ || !local_.holds(shard)) continue;
+    writer.u32(shard);
+    writer.u64(local_.term(shard).value());
+    writer.u64(local_.site(shard).revision);
+  }
+  return xxh3(all);
 }
 
 bool Backlogs::Behind::may_include(const std::string& bucket) const {

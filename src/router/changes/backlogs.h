@@ -27,6 +27,8 @@ class Backlogs {
     Buckets::Records records;
     std::set<Name> consumers;
     std::set<uint32_t> shards;  // with partitions of their buckets
+
+    const shard::BucketRecord* find(std::string_view bucket) const;
   };
   // The pointer stays the same until a bucket record changes. Yields.
   Result<std::shared_ptr<const Declared>> declared(Instant deadline);
@@ -40,6 +42,9 @@ class Backlogs {
   enum class Scope : uint8_t { kCluster, kLedHere };
   // The consumers with changes that they have not acknowledged. Yields.
   Behind behind(const Declared& among, Scope scope, Instant deadline);
+
+  // Changes whenever this node begins or ends to lead a shard, or such a shard changes its site.
+  uint64_t leadership() const;
 
  private:
   Status refresh(uint32_t shard, Instant deadline);

@@ -171,6 +171,7 @@ Result<Consumers::Choice> Consumers::choose(const shard::BucketRecord& bucket,
   const WallTime now = local_.cluster_time(runtime_.clock());
   std::vector<Share> out;
   Instant next_free = kNever;
+  std::optional<WallTime> next_scan = WallTime::max();
   const auto group = shard::GroupSettings::parse(bucket.setting(request.consumer));
   Status failed;
   for (size_t i = 0; i < replies.size(); ++i) {
@@ -199,6 +200,8 @@ Result<Consumers::Choice> Consumers::choose(const shard::BucketRecord& bucket,
       if (scan.is_due(reason, now) || scan.has_due_recheck(now) || scan.has_due_doubts(now))
         share.limit = std::max(share.limit, 1U);
     }
+    if (share.limit > 0 || progress.consumer.lease != 0) next_scan.reset();
+    if (next_scan) next_scan = std::min(*next_scan, progress.consumer.scan.next_due());
     const bool is_free = progress.free_at <= now || outwaited ||
                          (share.is_for(shard::LeaseFor::kSetAside) && progress.consumer.lease == 0);
     if (share.limit > 0 && !is_free) {
@@ -208,7 +211,7 @@ Result<Consumers::Choice> Consumers::choose(const shard::BucketRecord& bucket,
     if (share.limit > 0 && is_free) out.push_back(std::move(share));
   }
   if (out.empty()) DRUMLIN_TRY(failed);
-  return Choice{share_out(std::move(out), request.limit), next_free};
+  return Choice{share_out(std::move(out), request.limit), next_free, next_scan};
 }
 
 // kFailedPrecondition: another worker was faster, or the change was set aside. kAborted: the record
@@ -297,6 +300,7 @@ Result<store::Deliveries> Consumers::pull(const shard::BucketRecord& bucket,
     const uint64_t known = news_of(bucket);
     DRUMLIN_ASSIGN(const Choice choice, choose(bucket, request, deadline));
     const std::vector<Share>& shares = choice.shares;
+    out.next_scan = choice.next_scan;
     auto taken = results_of(runtime_, "consumer lease", shares.size(), kConsumedAtOnce,
                             [&](size_t i) { return take(bucket, request, shares[i], deadline); });
     size_t changes = 0;

@@ -60,6 +60,7 @@ class Consumers {
   struct Choice {
     std::vector<Share> shares;
     Instant next_free = kNever;  // when the first lease or delay ends that holds back changes
+    std::optional<WallTime> next_scan;  // see store::Deliveries
   };
   Result<Choice> choose(const shard::BucketRecord& bucket, const store::PullChanges& request,
                         Instant deadline);

@@ -104,6 +104,14 @@ struct Scan {
 
   bool has_due_recheck(WallTime now) const { return !rechecks.empty() && rechecks[0].due <= now; }
   bool has_due_doubts(WallTime now) const { return doubts_due != WallTime() && doubts_due <= now; }
+  // The first time at which one of these three becomes true, for the same reason; max: none does.
+  WallTime next_due() const {
+    WallTime out = rechecks.empty() ? WallTime::max() : rechecks[0].due;
+    for (const WallTime each : {doubts_due, again}) {
+      if (each != WallTime()) out = std::min(out, each);
+    }
+    return out;
+  }
   bool is_due(uint64_t present_reason, WallTime now) const {
     return after || reason != present_reason || (again != WallTime() && again <= now);
   }
