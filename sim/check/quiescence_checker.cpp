@@ -13,13 +13,14 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 33> kStates = {
+constexpr std::array<std::string_view, 34> kStates = {
     "drumlin_ready",
     "drumlin_condition",
     "drumlin_fibers",  // listeners and timers have theirs for good
     "drumlin_build_info",
     "drumlin_start_time_seconds",
     "drumlin_peer_connected",
+    "drumlin_raft_quiet_shards",
     "drumlin_shards_short_of_copies",  // nodes may stay away
     "drumlin_nodes_dead",
     "drumlin_disk_free_bytes",

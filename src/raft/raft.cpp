@@ -94,8 +94,12 @@ void Raft::hard_state_persisted(HardState state) {
   }
 }
 
-void Raft::tick() {
-  ++ticks_;
+void Raft::tick(uint64_t number) {
+  // The ticks that were left out count as time in which a follower has been able to lead.
+  for (auto& [peer, progress] : progress_) {
+    if (progress.can_lead && number > ticks_) progress.can_lead_ticks += number - ticks_ - 1;
+  }
+  ticks_ = number;
   if (role_ == Role::kLeader && state_lost_) end_standing_in();
   if (role_ == Role::kLeader) {
     if (++quorum_elapsed_ >= config_.election_ticks_max) check_quorum();
@@ -109,6 +113,23 @@ void Raft::tick() {
     return;
   }
   if (++election_elapsed_ >= election_timeout_) time_out();
+}
+
+bool Raft::is_idle() const {
+  const LogIndex last = log_.last_index();
+  if (!can_lead() || lacks_from_ != LogIndex() || commit_ != last || durable_ != last) return false;
+  if (role_ != Role::kLeader) return role_ == Role::kFollower && leader_ != NodeId() && is_member();
+  if (transferee_ != NodeId() || members().joint() || round_open_) return false;
+  return copies() == progress_.size() + 1 && std::ranges::all_of(progress_, [&](const auto& peer) {
+           const Progress& progress = peer.second;
+           return progress.match == last && progress.sound && progress.can_lead &&
+                  progress.state == Progress::State::kReplicate;
+         });
+}
+
+void Raft::heard_of_leader(NodeId leader, uint32_t ticks_ago) {
+  if (role_ == Role::kFollower && leader_ == leader && leader != NodeId())
+    election_elapsed_ = ticks_ago;
 }
 
 void Raft::set_disk_stalled(bool stalled) {

@@ -116,7 +116,16 @@ class Raft {
   // The caller stores damage() afterwards, or the bound would rise with each start.
   Raft(Config config, HardState hard_state, Log log, LogIndex commit, Damage damage = {});
 
-  void tick();
+  void tick() { tick(ticks_ + 1); }
+  // The same for a caller that leaves ticks out. Groups that get the same numbers send their
+  // heartbeats together.
+  void tick(uint64_t number);
+  // Whether nothing is under way, and no replica is known to lack anything. Such a group may be
+  // ticked slowly, as long as all of its replicas are.
+  bool is_idle() const;
+  // Sets the election timer as if a heartbeat of `leader` had come so many ticks ago. Nothing happens
+  // unless this replica follows that node.
+  void heard_of_leader(NodeId leader, uint32_t ticks_ago);
   // Whether writes of this node's disk hang. A leader whose disk does so steps down: its followers' disks could
   // go on, but it would never know of its own. And nobody campaigns with such a disk. A group that votes alone
   // takes no notice.

@@ -286,9 +286,25 @@ void Group::note_missing_bodies() {
   core_->set_lacks_from(replays ? applied() + 1 : lacking);
 }
 
-void Group::tick() {
+bool Group::is_idle(Duration within) const {
+  if (!core_->is_idle() || applied() != core_->commit() || !life_.takes_ticks() || waiting() > 0 ||
+      lost_leadership_ != kNever || migrator_.running()) {
+    return false;
+  }
+  if (core_->role() != raft::Role::kLeader) return true;
+  const ShardPlacement& placement = services_.cluster.placement_of(id_);
+  const Options& options = services_.options;
+  const auto preferred = core_->progress().find(placement.preferred_leader);
+  const bool hands_over = options.leader_balance > Duration(0) &&
+                          preferred != core_->progress().end() &&
+                          options.tick * preferred->second.can_lead_ticks >= options.leader_balance;
+  return !hands_over && (!placement.target || *placement.target == core_->members()) &&
+         !migrator_.has_work() && !expirer_.is_due(-within);
+}
+
+void Group::tick(uint64_t number) {
   note_missing_bodies();
-  if (life_.tick()) core_->tick();
+  if (life_.tick()) core_->tick(number);
   if (!is_down()) leaderless_ticks_ = core_->leader() == NodeId() ? leaderless_ticks_ + 1 : 0;
   const Duration patience = services_.options.tick * services_.options.election_ticks_max;
   if (lost_leadership_ != kNever && services_.runtime.clock().now() - lost_leadership_ > patience) {

@@ -80,7 +80,13 @@ class Group {
 
   // None of the following yields.
 
-  void tick();
+  // Whether ticks may come slowly, because no work is under way or due `within` that time.
+  bool is_idle(Duration within) const;
+  // These two are as raft::Raft's.
+  void tick(uint64_t number);
+  void heard_of_leader(NodeId leader, uint32_t ticks_ago) {
+    core_->heard_of_leader(leader, ticks_ago);
+  }
   // Called with each tick: runs those of leader_duties.h.
   void run_duties();
   // The earliest that the time can be: see time/time_bounds.h.

@@ -21,15 +21,15 @@ LeaderBalancer::LeaderBalancer(Services& services, Groups& groups, const Outbox&
           "drumlin_leadership_transfers_total",
           "Transfers of a shard's leadership that this node has begun")) {}
 
-void LeaderBalancer::tick(bool has_room) {
+void LeaderBalancer::tick(std::span<Group* const> awake, bool has_room) {
   if (stopping_) return;
   const bool balances = services_.options.leader_balance > Duration(0);
   size_t begun = 0;
-  for (const auto& [id, group] : groups_) {
+  for (Group* const group : awake) {
     if (group->life().vacant()) continue;
     group->set_willing_to_lead(has_room && reaches_majority(*group));
     if (!balances || begun == kTransfersPerTick) continue;
-    const NodeId to = services_.cluster.placement_of(id).preferred_leader;
+    const NodeId to = services_.cluster.placement_of(group->id()).preferred_leader;
     if (is_due(*group, to) && transfer(*group, to)) ++begun;
   }
 }

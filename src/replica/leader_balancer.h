@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 
 #include "replica/group.h"
 #include "replica/services.h"
@@ -15,8 +16,9 @@ class LeaderBalancer {
   // All arguments must outlive it.
   LeaderBalancer(Services& services, Groups& groups, const Outbox& outbox);
 
-  // Called with each tick. `has_room`: whether this node's disk accepts all writes.
-  void tick(bool has_room);
+  // Called with each tick, and the groups that get it. `has_room`: whether this node's disk accepts
+  // all writes.
+  void tick(std::span<Group* const> awake, bool has_room);
   // Hands over all shards, and refuses to take any from now on. Yields until they have new leaders,
   // or no other replica can take them, but for at most one election timeout.
   void hand_over_all();

@@ -50,7 +50,7 @@ ReplicaSet::ReplicaSet(Services& services, Voters voters, Outbox::Peers peers)
       receipts_(services, outbox_),
       requests_(services, groups_, space_, health_, repair_, receipts_),
       inbox_({services, groups_, requests_, gate_, space_, health_, catch_up_, chunks_, repair_,
-              receipts_}),
+              receipts_, ticker_}),
       cached_bytes_(services.observer.metrics.counter(
           "drumlin_body_cached_bytes_total",
           "Bytes of bodies that a client's own reactor read from this node's caches")) {
@@ -175,6 +175,16 @@ void ReplicaSet::stop() {
     group->stop();
 }
 
+void ReplicaSet::wake(GroupId group) {
+  ticker_.touch(group);
+  driver_.wake(*groups_.at(group));
+}
+
+void ReplicaSet::wake_soon(GroupId group) {
+  ticker_.touch(group);
+  driver_.wake_soon(*groups_.at(group));
+}
+
 void ReplicaSet::wal_durable(Lsn lsn) {
   driver_.wal_durable(lsn);
   compaction_.look();
@@ -183,49 +193,52 @@ void ReplicaSet::wal_durable(Lsn lsn) {
 
 void ReplicaSet::tick() {
   LeadershipLog leadership(services_.observer.log);
-  std::vector<bool> leads;
+  std::vector<bool> leads(groups_.size());
   Instant next = after(services_.runtime.clock(), services_.options.tick);
   while (services_.runtime.sleep_until(next, &stopping_).ok()) {
     if (stopping_.cancelled()) return;
     const NoYield no_yield;
-    health_.tick();
+    const std::span<Group* const> awake = ticker_.begin_tick();
+    health_.tick(awake);
     if (services_.watch != nullptr && !clocks_.record()) services_.watch->believes_clocks();
     clocks_.look();
     compaction_.look();
     repair_.missing().end_arrivals(services_.runtime.clock().now() - kArrivalTime);
     if (admitted()) {
-      const bool room = space_.level() == Space::Level::kPlenty;
-      // Migrates one shard at a time, to keep the load on clients low.
-      bool migrates = std::any_of(groups_.begin(), groups_.end(), [](const auto& group) {
-        return group.second->migrator().running();
-      });
-      for (auto& [id, group] : groups_) {
-        if (group->life().vacant()) {
-          group->run_duties();  // so that they forget the replica that was here
-          leads.push_back(false);
-          continue;
-        }
-        // The tick would hide a lost wake-up, which only costs time.
-        if (services_.watch != nullptr && group->has_work() && !driver_.has_turn(id)) {
-          services_.runtime.probe("never.work_without_a_turn");
-        }
-        group->tick();
-        group->run_duties();
-        if (room && !migrates) group->migrator().tick();
-        migrates = migrates || group->migrator().running();
-        if (room) group->auditor().tick();
-        leads.push_back(group->core().role() == raft::Role::kLeader);
-      }
-      balancer_.tick(room && !space_.drives_are_full());
-      eviction_.tick();
+      tick_groups(awake, leads);
       leadership.look(services_.runtime.clock().now(), leads);
-      leads.clear();
     }
     // Ticks that were missed in a stall are skipped: running them all at once would cause
     // elections.
     next = std::max(next + services_.options.tick,
                     after(services_.runtime.clock(), services_.options.tick / 2));
   }
+}
+
+// Updates `leads`, which says for each shard whether this node is its leader.
+void ReplicaSet::tick_groups(std::span<Group* const> awake, std::vector<bool>& leads) {
+  const bool room = space_.level() == Space::Level::kPlenty;
+  // Migrates one shard at a time, to keep the load on clients low.
+  bool migrates =
+      std::ranges::any_of(awake, [](Group* group) { return group->migrator().running(); });
+  for (Group* const group : awake) {
+    if (group->life().vacant()) {
+      group->run_duties();  // so that they forget the replica that was here
+    } else {
+      // The tick would hide a lost wake-up, which only costs time.
+      if (services_.watch != nullptr && group->has_work() && !driver_.has_turn(group->id()))
+        services_.runtime.probe("never.work_without_a_turn");
+      ticker_.tick(*group);
+      group->run_duties();
+      if (room && !migrates) group->migrator().tick();
+      migrates = migrates || group->migrator().running();
+      if (room) group->auditor().tick();
+    }
+    leads.at(group->id().value()) = group->core().role() == raft::Role::kLeader;
+  }
+  balancer_.tick(awake, room && !space_.drives_are_full());
+  eviction_.tick(awake);
+  ticker_.end_tick();
 }
 
 // A body that no replica has is not waited for.
@@ -321,9 +334,7 @@ NodeId ReplicaSet::leader(uint32_t shard) const {
 }
 
 Term ReplicaSet::term(uint32_t shard) const {
-  const auto it = groups_.find(GroupId(shard));
-  if (!admitted() || it == groups_.end() || it->second->life().vacant()) return {};
-  return it->second->core().term();
+  return requests_.term(shard);
 }
 
 LogIndex ReplicaSet::applied(uint32_t shard) const {

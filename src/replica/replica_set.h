@@ -63,6 +63,7 @@
 #include "replica/transport/outbox.h"
 #include "replica/transport/requests.h"
 #include "replica/turns/driver.h"
+#include "replica/turns/ticker.h"
 #include "rpc/peer.h"
 
 namespace drumlin::replica {
@@ -200,8 +201,8 @@ class ReplicaSet : public LocalReplicas, private Loop {
 
  private:
   // Loop: the interface through which groups reach the parts around them.
-  void wake(GroupId group) override { driver_.wake(*groups_.at(group)); }
-  void wake_soon(GroupId group) override { driver_.wake_soon(*groups_.at(group)); }
+  void wake(GroupId group) override;
+  void wake_soon(GroupId group) override;
   void await_append(GroupId group, Lsn lsn, uint64_t append, LogIndex last, Term term) override {
     driver_.await_append(*groups_.at(group), lsn, append, last, term);
   }
@@ -219,6 +220,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   void start_files();
   void wal_durable(Lsn lsn);
   void tick();
+  void tick_groups(std::span<Group* const> awake, std::vector<bool>& leads);
   void sweep();
 
   Services& services_;
@@ -229,6 +231,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   TimeRecorder time_recorder_{services_, clocks_};
   Outbox outbox_;
   Driver driver_;
+  Ticker ticker_{services_, groups_, outbox_};
   Space space_;
   Compaction compaction_;
   DiskHealth health_;

@@ -89,7 +89,7 @@ struct ReplicaSetTest : ::testing::Test {
       set->group(shard.shard)->pump(sent);
   }
   void lead(uint32_t shard) {
-    set->group(shard)->tick();
+    set->group(shard)->tick(1);
     settle();
     ASSERT_EQ(set->group(shard)->core().role(), raft::Role::kLeader);
   }
@@ -142,7 +142,7 @@ TEST_F(ReplicaSetTest, ALargeWriteGetsMoreTimeBeforeItCountsAsAStall) {
     const auto yield = storage->disk().yield;
     storage->disk().yield = [&] {
       for (; storage->wal().writing_since() && !stalled && ticks < 100; ++ticks)
-        health.tick();
+        health.tick({});
       yield();
     };
     settle();

@@ -30,10 +30,10 @@ void offer_leadership(Group& group) {
 
 }  // namespace
 
-void DiskHealth::tick() {
+void DiskHealth::tick(std::span<Group* const> awake) {
   watch_writes();
   watch_calls();
-  watch_applies();
+  watch_applies(awake);
   watch_space();
 }
 
@@ -88,8 +88,9 @@ Status DiskHealth::admit_chunk_request() const {
 }
 
 // The store can stall while the log does not. A leader then commits entries, but answers nothing.
-void DiskHealth::watch_applies() {
-  for (const auto& [id, group] : groups_) {
+void DiskHealth::watch_applies(std::span<Group* const> awake) {
+  for (Group* const group : awake) {
+    const GroupId id = group->id();
     // It may also wait for the worker's round, which other shards hold up.
     if (group->life().vacant() || group->applied() >= group->core().commit() ||
         (!group->applier().locked() && group->entries_to_apply() == 0)) {

@@ -11,6 +11,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -32,8 +33,8 @@ class DiskHealth {
         space_(space),
         compaction_(compaction) {}
 
-  // Called with each tick of the Raft timers.
-  void tick();
+  // Called with each tick of the Raft timers, and the groups that get it.
+  void tick(std::span<Group* const> awake);
   // Whether a call to the system drive has not returned for seconds.
   bool hangs() const { return hangs_; }
   // kUnavailable if a request for a chunk should go to another replica, instead of hanging here.
@@ -74,7 +75,7 @@ class DiskHealth {
   bool can_take_over(const Group& group, NodeId voter) const;
   void watch_writes();
   void watch_calls();
-  void watch_applies();
+  void watch_applies(std::span<Group* const> awake);
   bool store_stalls(GroupId group) const;
   void watch_space();
   bool others_can_lead(const Group& group);

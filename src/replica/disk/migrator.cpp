@@ -29,11 +29,14 @@ std::string Migrator::pending() const {
   return found_work_ && leads(core_.term()) ? "count the objects of old buckets" : "";
 }
 
+bool Migrator::has_work() const {
+  return applier_.level() != 0 && leads(core_.term()) &&
+         (finished_in_ != core_.term() || finished_at_level_ != applier_.level());
+}
+
 void Migrator::tick() {
+  if (running_ || !has_work() || services_.runtime.clock().now() < not_before_) return;
   const Term term = core_.term();
-  if (running_ || applier_.level() == 0 || !leads(term)) return;
-  if (finished_in_ == term && finished_at_level_ == applier_.level()) return;
-  if (services_.runtime.clock().now() < not_before_) return;
   running_ = true;
   services_.runtime.spawn("migrate", [this, term] {
     const uint32_t level = applier_.level();

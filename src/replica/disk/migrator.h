@@ -36,6 +36,8 @@ class Migrator {
   // Called with each tick: starts the migration if this node leads the shard and has not finished
   // it in this term.
   void tick();
+  // Whether this node leads the shard, and has not finished the migration in this term.
+  bool has_work() const;
   bool running() const { return running_; }
   // The entry at `index` was applied, and no later one yet.
   void applied(LogIndex index);

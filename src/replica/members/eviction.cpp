@@ -21,11 +21,11 @@ Eviction::Eviction(Services& services, Loop& loop, const Groups& groups, Repair&
           "drumlin_replicas_dropped_total",
           "Replicas that this node has deleted after they had moved to other nodes")) {}
 
-void Eviction::tick() {
+void Eviction::tick(std::span<Group* const> awake) {
   if (running_ || services_.runtime.clock().now() < not_before_) return;
   not_before_ = after(services_.runtime.clock(), kEvictionPause);
-  const auto seems_removed = [](const auto& each) { return each.second->life().seems_removed(); };
-  if (std::ranges::none_of(groups_, seems_removed)) return;
+  const auto seems_removed = [](const Group* group) { return group->life().seems_removed(); };
+  if (std::ranges::none_of(awake, seems_removed)) return;
   running_ = true;
   services_.runtime.spawn("eviction", [this] {
     for (const auto& [id, group] : groups_) {

@@ -6,6 +6,8 @@
 // repeated in the same way. The copies of large bodies need a proof of their own: copies/strays.h.
 #pragma once
 
+#include <span>
+
 #include "replica/collector/collector.h"
 #include "replica/copies/proof.h"
 #include "replica/group.h"
@@ -20,8 +22,9 @@ class Eviction {
   Eviction(Services& services, Loop& loop, const Groups& groups, Repair& repair, CopyProof& proof,
            Collector& collector);
 
-  // Starts the deletions that are due, in a fiber of their own. Does not yield.
-  void tick();
+  // Starts the deletions that are due, in a fiber of their own. `awake`: the groups that get this
+  // tick. Does not yield.
+  void tick(std::span<Group* const> awake);
 
  private:
   void evict(Group& group);

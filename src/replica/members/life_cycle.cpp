@@ -43,7 +43,7 @@ void LifeCycle::end_erasing() {
 
 bool LifeCycle::tick() {
   if (silent_ticks_ < services_.options.election_ticks_min) ++silent_ticks_;
-  return !set_aside() && !erasing_;
+  return takes_ticks();
 }
 
 uint64_t LifeCycle::states_discarded() const {

@@ -94,6 +94,7 @@ class LifeCycle {
 
   // Whether the core may get this tick.
   bool tick();
+  bool takes_ticks() const { return !set_aside() && !erasing_; }
   void heard_leader() {
     silent_ticks_ = 0;
     has_had_a_leader_ = true;

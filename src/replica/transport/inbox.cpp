@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/concurrency/no_yield.h"
 #include "replica/transport/unlock.h"
+#include "runtime/fan_out.h"
 #include "shard/command.h"
 #include "shard/query.h"
 
@@ -19,6 +20,7 @@ Inbox::Inbox(const Parts& parts)
   nodes.serve<ProposeRequest>(std::bind_front(&Inbox::propose, this));
   nodes.serve<UnlockRequest>(std::bind_front(&Inbox::propose, this));
   nodes.serve<QueryRequest>(std::bind_front(&Inbox::query, this));
+  nodes.serve<QueryShards>(std::bind_front(&Inbox::query_shards, this));
   nodes.serve<SnapshotPart>(std::bind_front(&Inbox::take_snapshot, this));
   nodes.serve<StoreChunk>([this](const StoreChunk& chunk) -> Status {
     DRUMLIN_TRY(parts_.health.admit_chunk_request());
@@ -59,6 +61,10 @@ void Inbox::on_message(NodeId from, uint8_t kind, Buffer payload) {
     case kReceipt:
       parts_.receipts.take(from, payload.view());
       return;
+    case kRoster:
+      if (const Status heard = parts_.ticker.hear(from, payload.view()); !heard.ok())
+        drop_undecodable(from, heard);
+      return;
     case kNews:
       if (parts_.services.on_news) parts_.services.on_news(Reader(payload.view()).u32());
       return;
@@ -83,6 +89,7 @@ void Inbox::take_raft(NodeId from, const Blob& payload) {
   for (GroupMessage& message : *batch) {
     Group* const group = find(message.group);
     if (group == nullptr || group->core().is_for_other_disk(message.message)) continue;
+    parts_.ticker.touch(message.group);
     const bool entries = !message.message.entries.empty();
     if (entries && full) keep_required_entries(*group, message.message);
     if (entries && (overloaded || message.message.entries.empty())) {
@@ -160,6 +167,42 @@ Result<QueryReply> Inbox::query(NodeId from, QueryRequest& request) {
                    shard::reply_for_level(request.level, request.query, std::move(reply.reply)));
   }
   return reply;
+}
+
+Result<ShardAnswers> Inbox::query_shards(NodeId from, const QueryShards& request) {
+  // Larger answers are asked for one by one, so that each fits a frame.
+  constexpr size_t kMaxAnswerBytes = 4 << 20;
+  struct Shared {
+    QueryShards request;
+    ShardAnswers out;
+    size_t bytes = 0;
+  };
+  if (request.parts.size() > parts_.groups.size())
+    return Status(Code::kInvalidArgument, "a query for more shards than there are");
+  const auto shared = std::make_shared<Shared>(request);
+  shared->out.parts.resize(request.parts.size());
+  fan_out_lazily(parts_.services.runtime, "query", request.parts.size(), [=, this](size_t i) {
+    if (shared->bytes >= kMaxAnswerBytes) return;
+    const QueryShards& all = shared->request;
+    QueryRequest one;
+    one.shard = all.parts[i].shard;
+    one.query = all.query;
+    one.timeout = std::chrono::milliseconds(all.timeout_ms);
+    one.level = all.level;
+    one.term = Term(all.parts[i].term);
+    one.applied = LogIndex(all.parts[i].applied);
+    one.disk = DiskId(all.disk);
+    Result<QueryReply> reply = query(from, one);
+    if (!reply.ok()) return;
+    shared->bytes += reply->reply.size() + reply->body.size();
+    if (shared->bytes > kMaxAnswerBytes) return;
+    shared->out.parts[i] = {true, reply->confirmed.value(), reply->of_standby,
+                            std::move(reply->reply), std::string(reply->body.view())};
+  });
+  for (const uint32_t shard : request.led_by_sender)
+    shared->out.terms.push_back(parts_.requests.term(shard).value());
+  shared->out.disk = parts_.services.options.disk.value();
+  return std::move(shared->out);
 }
 
 Result<SnapshotReply> Inbox::take_snapshot(NodeId from, const SnapshotPart& part) {

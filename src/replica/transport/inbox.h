@@ -15,7 +15,9 @@
 #include "replica/disk/space.h"
 #include "replica/group.h"
 #include "replica/repair/repair.h"
+#include "replica/transport/query_shards.h"
 #include "replica/transport/requests.h"
+#include "replica/turns/ticker.h"
 
 namespace drumlin::replica {
 
@@ -33,6 +35,7 @@ class Inbox {
     Chunks& chunks;
     Repair& repair;
     Receipts& receipts;
+    Ticker& ticker;
   };
   // Serves the requests from now on.
   explicit Inbox(const Parts& parts);
@@ -49,6 +52,7 @@ class Inbox {
   void drop_undecodable(NodeId from, const Status& why);
   Result<std::string> propose(NodeId from, ProposeRequest& request);
   Result<QueryReply> query(NodeId from, QueryRequest& request);
+  Result<ShardAnswers> query_shards(NodeId from, const QueryShards& request);
   Result<SnapshotReply> take_snapshot(NodeId from, const SnapshotPart& part);
   Result<ConfirmedMembers> committed_members(uint32_t shard) const;
   // `asked`: how long the sender waits. Limited to this node's own request timeout.

@@ -9,6 +9,11 @@ Group* Requests::find(uint32_t shard) const {
   return it == groups_.end() ? nullptr : it->second.get();
 }
 
+Term Requests::term(uint32_t shard) const {
+  const Group* const group = find(shard);
+  return !admitted_ || group == nullptr || group->life().vacant() ? Term() : group->core().term();
+}
+
 // OK if the shard has reached the level. kUnavailable: it will, if all nodes are up; kUnsupported:
 // a node must be upgraded first.
 Status Requests::check_level(Group& group, uint32_t level) const {

@@ -32,6 +32,7 @@ class Requests {
 
   // kNoSpace: the leader or a majority has no room for the command. Other errors as Group's.
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline);
+  Term term(uint32_t shard) const;
   Result<QueryReply> query(const QueryRequest& request, Instant deadline);
   // Returns when all chunks of the body are durable here. Errors as Repair::complete().
   Status finish_body(uint32_t shard, const shard::LargeBody& body, Instant deadline);

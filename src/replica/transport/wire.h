@@ -35,6 +35,7 @@ inline constexpr Duration kDiskFullFor = 2s;
 inline constexpr uint8_t kAudited = 7;   // an Audited
 inline constexpr uint8_t kNews = 18;     // u32 shard: see Services::on_news
 inline constexpr uint8_t kReceipt = 98;  // see chunks/receipts.h
+inline constexpr uint8_t kRoster = 101;  // see turns/quiet_groups.h
 
 // The approximate size of an entry on the wire and in the log.
 size_t entry_bytes(const raft::Entry& entry);

@@ -96,7 +96,7 @@ struct ChunksTest : ::testing::Test {
     world.run([] {});
   }
   void lead() {
-    set->group(0)->tick();
+    set->group(0)->tick(1);
     settle();
     ASSERT_EQ(set->group(0)->core().role(), raft::Role::kLeader);
     write(shard::InstallRow{"b", 1, 1});

@@ -223,8 +223,9 @@ struct AuditedShard : ::testing::Test {
       world.run([] {});
     }
   }
+  std::map<const Node*, uint64_t> ticks;
   void tick(Node& node) {
-    node.group->tick();
+    node.group->tick(++ticks[&node]);
     settle();
   }
   // Followers hear what is committed.
