@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "replica/transport/unlock.h"
-#include "runtime/fan_out.h"
 #include "runtime/spans.h"
 
 namespace drumlin::router {
@@ -17,6 +16,9 @@ namespace {
 constexpr size_t kMaxCommandBytes = rpc::kMaxFramePayloadBytes - (8 << 20);
 constexpr Duration kAttemptMin = 600ms;
 constexpr Duration kAttemptMax = 5s;
+constexpr Duration kLargeAttemptMin = 2s;  // repeating a large write costs much more
+constexpr Duration kTimeToCommit = 3s;
+constexpr size_t kLargeCommandBytes = 64 << 10;
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 80ms;  // an upper limit for the delay after an election
 
@@ -149,11 +151,25 @@ HedgeDelay& ShardClient::hedge_delay_of(NodeId node, bool write) {
   return hedge_delays_.try_emplace({node, write}, kAttemptMin, kAttemptMax).first->second;
 }
 
+// Null: a command of this size need not wait. Many small ones cost little more than a few.
+std::shared_ptr<WriteWindow> ShardClient::window_of(NodeId node, size_t window_bytes) {
+  const size_t large =
+      runtime_.buggify("router.small_window", kLargeCommandBytes, size_t{200}, size_t{4000});
+  if (window_bytes < large) return nullptr;
+  std::shared_ptr<WriteWindow>& window = windows_[node];
+  if (window == nullptr) {
+    WriteWindow::Limits limits;
+    if (large < kLargeCommandBytes) limits.min_bytes = large;
+    window = std::make_shared<WriteWindow>(runtime_, limits);
+  }
+  return window;
+}
+
 // The retry loop for all requests. Once the outcome is unknown, it stays so until an attempt is
-// answered.
+// answered. `window_bytes`: what each attempt takes of the WriteWindow.
 template <typename T, typename Attempt>
-Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, CallSite site,
-                              Attempt&& attempt) {
+Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, size_t window_bytes,
+                              CallSite site, Attempt&& attempt) {
   ScopedSpan span(runtime_, "route");
   span.set("drumlin.shard", shard);
   runtime_.may_wait(site);
@@ -163,17 +179,32 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, Call
   while (!stopping_.cancelled() && runtime_.clock().now() < deadline) {
     const NodeId node = search.next();
     HedgeDelay& hedge_delay = hedge_delay_of(node, write);
+    // A write that may have been applied has had its turn, and must not be left in doubt.
+    const auto window = uncertain ? nullptr : window_of(node, window_bytes);
+    std::optional<WriteWindow::Permit> permit;
+    if (window != nullptr) {
+      // A write that is sent at the last moment would end with an unknown outcome.
+      const Duration reserve = std::min(kTimeToCommit, (deadline - runtime_.clock().now()) / 3);
+      if (!permit.emplace(*window, window_bytes).wait(deadline - reserve, stopping_)) {
+        if (stopping_.cancelled()) break;
+        runtime_.probe("router.window_full");
+        return Status(Code::kExhausted, "too many large writes are under way");
+      }
+    }
     const Instant began = runtime_.clock().now();
     // Our own replica reports by itself when it is no longer the leader.
     Instant limit = deadline;
     if (node != origin_.node) {
       Duration patience = search.attempt_time(hedge_delay);
+      if (window_bytes >= kLargeCommandBytes) patience = std::max(patience, kLargeAttemptMin);
       // Pings notice a node that is cut off long before the connection for requests breaks.
       if (!nodes_.connected(node)) patience = std::min(patience, kAttemptMin);
       limit = std::min(deadline, after(runtime_.clock(), patience));
     }
     Result<T> answer = attempt(node, limit);
     if (answer.ok()) hedge_delay.answered(runtime_.clock().now() - began);
+    if (permit && (answer.ok() || runtime_.clock().now() >= limit)) permit->ended(answer.ok());
+    permit.reset();
     // Simulates a lost answer: a repeated attempt must do no harm.
     if (answer.ok() && runtime_.buggify("router.lose_answer")) {
       answer = Status(write ? Code::kOutcomeUnknown : Code::kTimeout, "buggify");
@@ -280,8 +311,11 @@ Result<shard::Reply> ShardClient::write_as(uint32_t shard, const shard::Session&
 
 Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffer()>& encode,
                                        Instant deadline, CallSite site) {
+  std::optional<Buffer> first = encode();
+  // A transaction must not wait behind the writes that wait for its locks.
+  const size_t bytes = shard::is_kind<shard::Prepare>(first->view()) ? 0 : first->size();
   const auto attempt = [&](NodeId node, Instant limit) -> Result<shard::Reply> {
-    Buffer command = encode();
+    Buffer command = first ? std::exchange(first, std::nullopt).value() : encode();
     ScopedSpan span(runtime_, shard::kind_name(command.view()));
     span.set("drumlin.node", node.value());
     const Instant began = span.recorded() ? runtime_.clock().now() : Instant();
@@ -300,7 +334,8 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
     }
     return reply;
   };
-  Result<shard::Reply> reply = search<shard::Reply>(shard, deadline, /*write=*/true, site, attempt);
+  Result<shard::Reply> reply =
+      search<shard::Reply>(shard, deadline, /*write=*/true, bytes, site, attempt);
   if (reply.ok() && reply->site_revision != 0)
     site_revision_.with([&](uint64_t& known) { known = std::max(known, reply->site_revision); });
   // The session has this reply for all attempts, so an earlier one cannot be applied any more.
@@ -309,41 +344,9 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
   return reply;
 }
 
-std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
-    const std::vector<uint32_t>& shards, const std::string& query, Instant deadline,
-    CallSite site) {
-  struct Read {
-    replica::QueryRequest request;
-    Result<replica::QueryReply> reply = Status(Code::kCancelled);
-  };
-  const auto reads = std::make_shared<std::vector<Read>>(shards.size());
-  for (size_t i = 0; i < shards.size(); ++i) {
-    replica::QueryRequest& request = (*reads)[i].request;
-    request.shard = shards[i];
-    request.query = query;
-    request.applied = local_.applied(request.shard);
-  }
-  fan_out(runtime_, "ask leader", shards.size(), shards.size(),
-          [=, this](size_t i) { (*reads)[i].reply = read((*reads)[i].request, deadline, site); });
-  fan_out_lazily(runtime_, "read replica", shards.size(), [=, this](size_t i) {
-    auto& [request, reply] = (*reads)[i];
-    if (!reply.ok() || reply->confirmed == LogIndex()) return;
-    request.applied = {};
-    request.confirmed = reply->confirmed;
-    reply = local_.query(request, deadline);
-    request.confirmed = {};
-    if (!reply.ok()) reply = read(request, deadline, site);
-  });
-  std::vector<Result<replica::QueryReply>> out;
-  out.reserve(shards.size());
-  for (Read& each : *reads)
-    out.push_back(std::move(each.reply));
-  return out;
-}
-
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
-  return search<replica::QueryReply>(request.shard, deadline, /*write=*/false, site,
+  return search<replica::QueryReply>(request.shard, deadline, /*write=*/false, 0, site,
                                      [&](NodeId node, Instant limit) {
                                        ScopedSpan span(runtime_, "read");
                                        span.set("drumlin.node", node.value());

@@ -17,6 +17,7 @@
 #include "replica/local_replicas.h"
 #include "router/hedge_delay.h"
 #include "router/origin.h"
+#include "router/write_window.h"
 #include "rpc/channel.h"
 #include "rpc/nodes.h"
 #include "runtime/runtime.h"
@@ -102,11 +103,18 @@ class ShardClient {
   // `encode` is called for each attempt.
   Result<shard::Reply> send(uint32_t shard, const std::function<Buffer()>& encode, Instant deadline,
                             CallSite site);
+  struct NearbyRead;
+  struct PeerShare;
+  std::vector<PeerShare> share_out(const std::vector<NearbyRead>& reads,
+                                   std::vector<size_t>& alone) const;
+  void ask_peer(const PeerShare& share, std::vector<NearbyRead>& reads, Instant deadline);
   class Search;
   std::vector<NodeId> holders_of(uint32_t shard) const;
   HedgeDelay& hedge_delay_of(NodeId node, bool write);
   template <typename T, typename Attempt>
-  Result<T> search(uint32_t shard, Instant deadline, bool write, CallSite site, Attempt&& attempt);
+  Result<T> search(uint32_t shard, Instant deadline, bool write, size_t window_bytes, CallSite site,
+                   Attempt&& attempt);
+  std::shared_ptr<WriteWindow> window_of(NodeId node, size_t window_bytes);
   std::string why_unavailable(uint32_t shard, const Status& last) const;
   Result<std::string> propose_at(NodeId node, uint32_t shard, Buffer command, Instant deadline);
   Result<replica::QueryReply> query_at(NodeId node, const replica::QueryRequest& request,
@@ -122,6 +130,7 @@ class ShardClient {
   std::vector<std::shared_ptr<SequenceTicket::Numbers>> numbers_;  // by shard
   std::map<std::pair<NodeId, bool>, HedgeDelay>
       hedge_delays_;  // true: for writes, which wait for a disk
+  std::map<NodeId, std::shared_ptr<WriteWindow>> windows_;  // a killed fiber may outlive the client
   Guarded<uint64_t> standby_answers_;
   Guarded<uint64_t> site_revision_;
   Rng jitter_;

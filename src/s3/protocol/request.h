@@ -18,6 +18,7 @@
 #include "runtime/reactors.h"
 #include "runtime/runtime.h"
 #include "s3/body/md5_queue.h"
+#include "s3/body/write_backlog.h"
 #include "s3/protocol/errors.h"
 #include "s3/protocol/uri.h"
 #include "s3/settings.h"
@@ -73,6 +74,7 @@ struct Caller {
 struct Intake {
   BufferPool buffers;
   Md5Queue md5;
+  WriteBacklog backlog;
 };
 
 // What operations need of the node.

@@ -1,0 +1,45 @@
+// WriteBacklog: keeps further bodies unread while many that were read still wait for the store
+// (docs/decisions/0117-large-writes-wait-before-they-are-sent.md).
+//
+// Otherwise these would take all memory, so that downloads wait too, and a body that gets no turn in
+// time would have been received and hashed for nothing. Bodies that are still arriving do not count,
+// so slow clients hold nobody back. All reactors of the node use it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "runtime/reactors.h"
+
+namespace drumlin::s3 {
+
+class WriteBacklog {
+ public:
+  // Smaller bodies neither wait nor count.
+  static constexpr uint64_t kMinBytes = 64 << 10;
+
+  explicit WriteBacklog(uint64_t limit) : limit_(limit) {}
+
+  // Before a body is read. Requests go on in order of arrival. Yields. kTimeout.
+  Status await_room(Runtime& runtime, uint64_t size, Instant deadline) const;
+
+  // Counts a body while it lives. It must not outlive the backlog.
+  class Entry {
+   public:
+    Entry(const WriteBacklog& backlog, uint64_t size);
+    ~Entry() { backlog_.bytes_ -= size_; }
+    Entry(const Entry&) = delete;
+    Entry& operator=(const Entry&) = delete;
+
+   private:
+    const WriteBacklog& backlog_;
+    const uint64_t size_;
+  };
+
+ private:
+  const uint64_t limit_;
+  mutable std::atomic<uint64_t> bytes_ = 0;
+  mutable SharedSemaphore line_{1};  // held by the first that waits
+};
+
+}  // namespace drumlin::s3
