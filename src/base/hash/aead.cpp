@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/hash/aead_detached.h"
 
 namespace drumlin {
 namespace {
@@ -28,6 +29,13 @@ unsigned char* octets(std::string& text, size_t at = 0) {
   return reinterpret_cast<unsigned char*>(text.data()) + at;
 }
 
+// Clearing a large body would cost a fifth of its encryption.
+std::string uninitialized(size_t size) {
+  std::string out;
+  out.resize_and_overwrite(size, [](char* /*bytes*/, size_t all) { return all; });
+  return out;
+}
+
 CipherContext begin_cipher(std::string_view key, std::string_view nonce, std::string_view also,
                            bool encrypt) {
   DRUMLIN_CHECK_EQ(key.size(), kAeadKeyBytes);
@@ -48,7 +56,7 @@ CipherContext begin_cipher(std::string_view key, std::string_view nonce, std::st
 std::string aead_encrypt(std::string_view key, std::string_view nonce, std::string_view plain,
                          std::string_view also) {
   const CipherContext context = begin_cipher(key, nonce, also, true);
-  std::string out(plain.size() + kAeadTagBytes, '\0');
+  std::string out = uninitialized(plain.size() + kAeadTagBytes);
   int length = 0;
   int rest = 0;
   const bool ok =
@@ -64,15 +72,23 @@ std::string aead_encrypt(std::string_view key, std::string_view nonce, std::stri
 std::optional<std::string> aead_open(std::string_view key, std::string_view nonce,
                                      std::string_view sealed, std::string_view also) {
   if (sealed.size() < kAeadTagBytes) return std::nullopt;
+  const size_t size = sealed.size() - kAeadTagBytes;
+  return aead_open_detached(key, nonce, sealed.substr(0, size), sealed.substr(size), also);
+}
+
+std::optional<std::string> aead_open_detached(std::string_view key, std::string_view nonce,
+                                              std::string_view ciphertext, std::string_view tag,
+                                              std::string_view also) {
+  if (tag.size() != kAeadTagBytes) return std::nullopt;
   const CipherContext context = begin_cipher(key, nonce, also, false);
-  std::string tag(sealed.substr(sealed.size() - kAeadTagBytes));
-  sealed.remove_suffix(kAeadTagBytes);
-  std::string out(sealed.size(), '\0');
+  std::string expected(tag);
+  std::string out = uninitialized(ciphertext.size());
   int length = 0;
   int rest = 0;
-  if (EVP_CipherUpdate(context.get(), octets(out), &length, octets(sealed),
-                       static_cast<int>(sealed.size())) != 1 ||
-      EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kAeadTagBytes, octets(tag)) != 1 ||
+  if (EVP_CipherUpdate(context.get(), octets(out), &length, octets(ciphertext),
+                       static_cast<int>(ciphertext.size())) != 1 ||
+      EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kAeadTagBytes, octets(expected)) !=
+          1 ||
       EVP_CipherFinal_ex(context.get(), octets(out, static_cast<size_t>(length)), &rest) != 1) {
     return std::nullopt;
   }

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/hash/aead.h"
+#include "base/hash/aead_detached.h"
 #include "base/hash/digest.h"
 
 namespace drumlin::encryption {
@@ -95,7 +96,7 @@ std::string encrypt_whole(std::string_view data_key, std::string_view plain, std
 
 std::optional<std::string> decrypt_whole(std::string_view data_key, std::string_view bytes,
                                          std::string_view tag) {
-  return aead_open(data_key, nonce_of(0, 0), std::string(bytes).append(tag));
+  return aead_open_detached(data_key, nonce_of(0, 0), bytes, tag);
 }
 
 std::string encrypt_chunk(std::string_view data_key, uint64_t body, uint32_t chunk,
