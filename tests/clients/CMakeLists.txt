@@ -19,6 +19,7 @@ foreach(name IN ITEMS boto3 awscli bad_input conditional startup help names fail
   clients_test(${name} ${name})
 endforeach()
 clients_test(queues queues)
+clients_test(dead_rows dead_rows)
 clients_test(hosts hosts)
 clients_test(downloads downloads)
 clients_test(lagging lagging)
