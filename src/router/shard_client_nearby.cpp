@@ -1,7 +1,7 @@
 // ShardClient::read_nearby(): one query in many shards, with one request to each peer.
 //
-// A peer confirms the shards that it leads, and its answer also confirms those that this node leads.
-// A shard that is left without an answer is then asked by itself, with the usual retries.
+// A peer confirms the shards that it leads, and its answer also confirms those that this node
+// leads. A shard that is left without an answer is then asked by itself, with the usual retries.
 #include <algorithm>
 #include <memory>
 

@@ -1,4 +1,4 @@
-#include "router/write_window.h"
+#include "router/admission/write_window.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 // RemovalCounts: where rows have been removed, so that a compaction can drop their tombstones once
-// the removals have ended. RocksDB compacts by the size of its levels, to which tombstones add little.
+// the removals have ended. RocksDB compacts by the size of its levels, to which tombstones add
+// little.
 //
 // Removals are counted by cluster: the keys with the same first bytes, which in a node are the rows
 // of one class of a shard. The counts are estimates, and only in memory. Callable from any thread.

@@ -1,6 +1,6 @@
-// QueryShards: one query in several shards that the receiver leads, as a listing needs it. Each part
-// is answered like a QueryRequest (wire.h), so most answers only confirm the sender's own replica.
-// Nodes know it from feature level 29 on.
+// QueryShards: one query in several shards that the receiver leads, as a listing needs it. Each
+// part is answered like a QueryRequest (wire.h), so most answers only confirm the sender's own
+// replica. Nodes know it from feature level 29 on.
 #pragma once
 
 #include <cstdint>

@@ -1,10 +1,11 @@
-// QuietGroups: decides which groups of a node need a tick (docs/decisions/0116-quiet-shards-tick-slowly.md).
+// QuietGroups: decides which groups of a node need a tick
+// (docs/decisions/0116-quiet-shards-tick-slowly.md).
 //
 // A group is idle if it has had no work for a while, and its replica here lacks nothing. Instead of
 // each heartbeat, a node sends each peer one roster of the idle groups that they share. A group is
-// quiet while it is idle here and in a recent roster of each partner: the leader for a follower, all
-// followers for a leader. A quiet group gets only every eleventh tick, so its heartbeats, timeouts
-// and duties are that much slower.
+// quiet while it is idle here and in a recent roster of each partner: the leader for a follower,
+// all followers for a leader. A quiet group gets only every eleventh tick, so its heartbeats,
+// timeouts and duties are that much slower.
 //
 // A roster only delays elections, so no safety of Raft depends on it. Without I/O and time.
 #pragma once

@@ -58,8 +58,8 @@ void Ticker::touch(GroupId group) {
   if (!last_sign_.empty()) last_sign_[group.value()] = quiet_.ticks();
 }
 
-// The guarantee: being quiet delays no election. So no member still follows a leader of which it has
-// had no sign for longer than the longest timeout.
+// The guarantee: being quiet delays no election. So no member still follows a leader of which it
+// has had no sign for longer than the longest timeout.
 void Ticker::check_silent_leaders() {
   for (const auto& [id, group] : groups_) {
     const raft::Raft& core = group->core();

@@ -1,14 +1,14 @@
 // WriteBacklog: keeps further bodies unread while many that were read still wait for the store
 // (docs/decisions/0117-large-writes-wait-before-they-are-sent.md).
 //
-// Otherwise these would take all memory, so that downloads wait too, and a body that gets no turn in
-// time would have been received and hashed for nothing. Bodies that are still arriving do not count,
-// so slow clients hold nobody back. All reactors of the node use it.
+// Otherwise these would take all memory, so that downloads wait too, and a body that gets no turn
+// in time would have been received and hashed for nothing. Bodies that are still arriving do not
+// count, so slow clients hold nobody back. All reactors of the node use it.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 
+#include "base/concurrency/guarded.h"
 #include "runtime/reactors.h"
 
 namespace drumlin::s3 {
@@ -27,7 +27,7 @@ class WriteBacklog {
   class Entry {
    public:
     Entry(const WriteBacklog& backlog, uint64_t size);
-    ~Entry() { backlog_.bytes_ -= size_; }
+    ~Entry();
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
 
@@ -38,7 +38,7 @@ class WriteBacklog {
 
  private:
   const uint64_t limit_;
-  mutable std::atomic<uint64_t> bytes_ = 0;
+  mutable Guarded<uint64_t> bytes_;
   mutable SharedSemaphore line_{1};  // held by the first that waits
 };
 

@@ -18,7 +18,8 @@ namespace drumlin::shard {
 Result<ObjectParts> list_of(const kv::View& view, const Keys& keys, const BodyId& id, bool sealed);
 
 // The shortcut of a list that follows `former`, if it gets one: it joins two equally long steps,
-// which gives lengths of 2^n - 1 (Myers, "An applicative random-access stack", 1983). Reads one row.
+// which gives lengths of 2^n - 1 (Myers, "An applicative random-access stack", 1983). Reads one
+// row.
 Result<std::optional<ObjectParts::Shortcut>> shortcut_after(const kv::View& view, const Keys& keys,
                                                             const ObjectParts& former);
 

@@ -94,7 +94,7 @@ class DeadRows(WithApi):
             self.api(200, "GET", "/v1/search", bucket=self.name, where="state=new")[0]["objects"], []))
 
     def test_a_trimmed_feed(self) -> None:
-        def changes(**after: str) -> str:
+        def changes(**after: typing.Any) -> str:
             return json.dumps(self.api(200, "GET", "/v1/changes", bucket=self.name, **after))
 
         cursor = json.loads(changes())[-1]["next"]

@@ -162,6 +162,7 @@ class Node final : public Loop, public drumlin::test::NoWatch {
   observe::Metrics& metrics;
   drumlin::test::Storage storage;
   std::unique_ptr<Group> group;
+  uint64_t ticks = 0;
   LogIndex spoiled_at;
   int states_given_up = 0;
   int parts = 0;  // of snapshots
@@ -223,9 +224,8 @@ struct AuditedShard : ::testing::Test {
       world.run([] {});
     }
   }
-  std::map<const Node*, uint64_t> ticks;
   void tick(Node& node) {
-    node.group->tick(++ticks[&node]);
+    node.group->tick(++node.ticks);
     settle();
   }
   // Followers hear what is committed.

@@ -32,7 +32,7 @@ TEST(WriteBacklog, ALongLineKeepsTheStoreBusyWithFewBodies) {
   drumlin::test::World world;
   const WriteBacklog backlog(20 * kBody);
   size_t waiting = 0;
-  size_t most = 0;
+  size_t max_waiting = 0;
   world.run([&] {
     const Instant begin = world.clock().now();
     Instant free_at = begin;
@@ -41,14 +41,14 @@ TEST(WriteBacklog, ALongLineKeepsTheStoreBusyWithFewBodies) {
       ASSERT_TRUE(backlog.await_room(world, kBody, kNever).ok());
       world.sleep_for(10ms).ignore();  // the body is read
       const WriteBacklog::Entry entry(backlog, kBody);
-      most = std::max(most, ++waiting);
+      max_waiting = std::max(max_waiting, ++waiting);
       free_at = std::max(free_at, world.clock().now()) + 20ms;
       world.sleep_until(free_at).ignore();
       --waiting;
     });
     EXPECT_EQ(to_ms(free_at - begin), 10 + (300 * 20));
   });
-  EXPECT_LT(most, 30U);
+  EXPECT_LT(max_waiting, 30U);
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 // out and are sent again, and followers drop entries, so the rate falls as the load rises. Here the
 // excess waits before anything is sent, in order of arrival.
 //
-// As in TCP Vegas, the window grows while answers are about as quick as without a queue, and shrinks
-// otherwise. So it also fits a disk whose syncs are slow. Only for one reactor.
+// As in TCP Vegas, the window grows while answers are about as quick as without a queue, and
+// shrinks otherwise. So it also fits a disk whose syncs are slow. Only for one reactor.
 #pragma once
 
 #include <cstddef>
