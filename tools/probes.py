@@ -27,7 +27,7 @@ _POINT = re.compile(r'\bbuggify\(\s*"([a-z0-9_.]+)"')
 # Fewer than one seed in eight reaches these, so a small swarm may miss them; some need thousands.
 RARE = {
     "sim.catalogue_lost", "sim.unfetched_at_disaster", "buggify.membership.slots_declined",
-    "buggify.remote.no_waiting_routes",
+    "buggify.remote.no_waiting_routes", "replication.rests", "router.window_full",
     "buggify.remote.few_versions", "buggify.remote.short_scan_pages", "buggify.tier.small_parts",
     "replication.failed", "replication.gap", "replication.top_restored", "replication.deleted_during_copy",
     "replication.doubt_checked", "buggify.remote.few_doubts", "site.lost_without_feed",
