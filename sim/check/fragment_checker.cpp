@@ -251,13 +251,18 @@ void FragmentChecker::check_switch(const ShardBodies& bodies, const shard::Switc
 void FragmentChecker::check_coded(const ShardBodies& bodies, const shard::LargeBody& body) {
   verdict_.evaluated("fragments");
   const shard::StripeSet& set = bodies.set_of(body);
+  // An operator may give up a fragment's drive after its holder has answered.
+  const auto went_by_force = [this](uint32_t node, const drives::FileId& id) {
+    return given_up_.contains({node, id}) &&
+           cluster_.may_have_lost(node, std::string(drives::kLabelFile));
+  };
   std::vector<std::string> columns(set.slots.size());
   for (uint32_t slot = 0; slot < set.slots.size(); ++slot) {
     const uint32_t node = node_of(set.slots[slot].holder);
     const drives::FileId id = bodies.fragment(body, slot, set.slots[slot].holder.number);
     if (auto bytes = read_intact(cluster_.machine(node), id, bodies.content_of(id).value())) {
       columns[set.column_of(body.number, slot)] = std::move(*bytes);
-    } else if (!cluster_.may_have_lost(node, id.path())) {
+    } else if (!cluster_.may_have_lost(node, id.path()) && !went_by_force(node, id)) {
       verdict_.safety(
           "fragments",
           fmt::format("a body counts as coded, but node {} has no durable and intact {}", node,

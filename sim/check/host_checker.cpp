@@ -177,6 +177,15 @@ Cluster::Nodes HostChecker::expendable_host() const {
   const auto hosts = by_host(registry.active());
   if (hosts.size() < 3 || registry.factor < 3 || registry.active().size() < registry.nodes.size())
     return 0;
+  // No placement lets a scheme with too many fragments for the hosts survive the loss of each one.
+  for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
+    const auto bodies = ShardBodies::of(cluster_, shard);
+    const auto is_too_wide = [&](const shard::StripeSet& set) {
+      return set.scheme.data > 1 && hosts.size() * set.scheme.parity < set.slots.size() &&
+             schemes_before_hosts_.contains(set.scheme.name());
+    };
+    if (bodies && std::ranges::any_of(bodies->stripes.sets, is_too_wide)) return 0;
+  }
   return std::next(hosts.begin(), static_cast<ptrdiff_t>(plan_.seed % hosts.size()))->second;
 }
 

@@ -329,7 +329,10 @@ bool AdvisedOperator::continue_removal(ApiClient& client, Removal& removal) {
   if (!is_gone(node) && !cluster_.running(node)) return false;
   if (!removal.accepted && !is_gone(node)) {
     AdminCommand command{"drive remove", {}, {id}};
-    if (removal.force) command.flags.insert("--force");
+    if (removal.force) {
+      command.flags.insert("--force");
+      cluster_.lose_file(node, std::string(drives::kLabelFile));
+    }
     const Answer answer = run(client, node, command);
     if (removal.force && (!answer.is_definite() || mentions(answer.body, "\"cost\"")))
       world_.chaos().reached("sim.drive_given_up");
