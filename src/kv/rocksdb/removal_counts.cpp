@@ -13,7 +13,7 @@ constexpr size_t kMaxClusters = 16'384;
 
 size_t table_with(std::span<const RemovalCounts::Table> tables, const std::string& key) {
   const auto found = std::ranges::lower_bound(tables, key, {}, &RemovalCounts::Table::last_key);
-  return std::min<size_t>(found - tables.begin(), tables.size() - 1);
+  return std::min(static_cast<size_t>(found - tables.begin()), tables.size() - 1);
 }
 
 }  // namespace

@@ -121,7 +121,7 @@ TEST_F(AppendTest, ARangeOfTenThousandAppendsReadsFewRows) {
     }
     const auto last = part_with(first + count - 1);
     ASSERT_EQ(found, Bodies(part_with(first), last + 1)) << first << " " << count;
-    ASSERT_EQ(end, ends[last - all.begin()]);
+    ASSERT_EQ(end, ends.at(static_cast<size_t>(last - all.begin())));
     ASSERT_LE(view.reads, found.size() + 40 + kBeforeTheUpgrade) << first;
   }
 }
