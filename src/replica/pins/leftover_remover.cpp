@@ -138,6 +138,9 @@ void LeftoverRemover::drop_drafts(uint32_t shard, const shard::Leftovers& left,
     const DraftWriter writer{node, services_.cluster.newest_boot(node) > draft.boot};
     const PinnedBody body = PinnedBody::of_draft(shard, number);
     if (!may_drop_draft(answers, body, writer, services_.options.draft_patience)) continue;
+    // Its request may have ended by itself while the nodes were asked.
+    const auto row = services_.kv.get(groups_.at(GroupId(shard))->applier().keys().draft(number));
+    if (row.ok() && !*row) continue;
     services_.runtime.probe("chunks.leftover_ended");
     report_unasked(body, /*of_draft=*/true, answers);
     propose(shard, shard::DropBody{number}, stop);
