@@ -123,7 +123,7 @@ class Raft {
   // Whether nothing is under way, and no replica is known to lack anything. Such a group may be
   // ticked slowly, as long as all of its replicas are.
   bool is_idle() const;
-  // Sets the election timer as if a heartbeat of `leader` had come so many ticks ago. Nothing happens
+  // Sets the election timer as if a heartbeat of `leader` had arrived `ticks_ago`. Does nothing
   // unless this replica follows that node.
   void heard_of_leader(NodeId leader, uint32_t ticks_ago);
   // Whether writes of this node's disk hang. A leader whose disk does so steps down: its followers' disks could

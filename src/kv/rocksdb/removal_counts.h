@@ -22,7 +22,7 @@ namespace drumlin::kv {
 
 class RemovalCounts {
  public:
-  // A compaction may rewrite so many bytes for each tombstone that it drops.
+  // The maximum number of bytes that a compaction may rewrite per tombstone that it drops.
   static constexpr uint64_t kBytesPerTombstone = 2048;
 
   // A table of the last level, with its share of the bytes above it.
@@ -40,7 +40,7 @@ class RemovalCounts {
   explicit RemovalCounts(uint64_t min_tombstones) : min_tombstones_(min_tombstones) {}
 
   void wrote(const Batch& batch);
-  // A cursor has stepped over so many between these keys. They may be from before the start.
+  // Records the tombstones that a cursor has skipped, which may be older than this process.
   void found(std::string_view first, std::string_view last, uint64_t tombstones);
   // A cluster rests if it had no removal since the previous call.
   void end_period();

@@ -73,7 +73,7 @@ class QuietGroups {
   Set hear(NodeId from, const Roster& roster);
 
   uint64_t ticks() const { return ticks_; }
-  // One tick in so many reaches a quiet group. The number has no divisor in common with
+  // The interval, in ticks, at which a quiet group is ticked. It has no divisor in common with
   // heartbeat_ticks, so that some of these ticks send heartbeats.
   uint32_t slowdown() const { return (5 * timing_.heartbeat_ticks) + 1; }
   // The ticks before this one that have passed without a roster of the node, as far as they count.

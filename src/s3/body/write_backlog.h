@@ -3,7 +3,7 @@
 //
 // Otherwise these would take all memory, so that downloads wait too, and a body that gets no turn
 // in time would have been received and hashed for nothing. Bodies that are still arriving do not
-// count, so slow clients hold nobody back. All reactors of the node use it.
+// count, so a slow upload delays no other request. All reactors of the node use it.
 #pragma once
 
 #include <cstdint>
