@@ -36,6 +36,7 @@ EXEMPTIONS = [
     ("src/cli/", ("console",), "the terminal of the client commands"),
     ("src/base/check.cpp", ("console", "process"), "a failed CHECK says so and ends the process"),
     ("src/kv/rocksdb/", ("threads",), "RocksDB's own threads report their errors there"),
+    ("src/kv/rocksdb/table_files.cpp", ("globals",), "set only during a call of RocksDB, which never yields"),
     ("src/base/concurrency/flag_lock.h", ("threads",), "what the reactor, jobs and RocksDB's threads enter at once"),
     ("src/base/concurrency/guarded.h", ("threads",), "the same, for what several reactors share"),
     ("src/base/buffer_pool.cpp", ("threads",), "the same: buffers come back from any of them"),

@@ -94,6 +94,9 @@ Result<Storage> open_on_disk(Runtime& runtime, observe::Metrics& metrics, const 
   DRUMLIN_ASSIGN(out.quarantine, salvage::Quarantine::open(disk, set_aside, out.values));
   kv::RocksOptions options;
   options.path = config.kv_path;
+  options.place = {&disk, salvage::kStoreDirectory};
+  options.table_bytes = runtime.buggify("kv.small_tables", options.table_bytes, uint64_t{8} << 10,
+                                        uint64_t{32} << 10);
   options.cache_bytes = config.kv_cache_bytes;
   options.row_cache_bytes = config.kv_row_cache_bytes;
   options.cached_rows = shard::is_worth_caching;

@@ -93,6 +93,25 @@ TEST(PendingRows, ViewsKeepTheirMomentAndMoveInBothDirections) {
   }
 }
 
+TEST(PendingRows, ManyCursorsOfOneViewEachHaveTheirOwnRange) {
+  Rng rng(1);
+  Layers layers;
+  for (int step = 0; step < 60; ++step) {
+    layers.change(any_key(rng), rng.chance(1, 3) ? std::nullopt : std::optional<std::string>("v"));
+    if (step == 30) layers.write_all();
+  }
+  const auto view = layers.view();
+  for (int cursor = 0; cursor < 200; ++cursor) {
+    const std::string lower = any_key(rng);
+    const std::string upper = rng.chance(1, 5) ? "" : any_key(rng);
+    Model expected = layers.model;
+    std::erase_if(expected, [&](const auto& row) {
+      return row.first < lower || (!upper.empty() && row.first >= upper);
+    });
+    EXPECT_EQ(contents(*view, lower, upper), expected);
+  }
+}
+
 TEST(PendingRows, RowsStayVisibleWhileTheyAreWrittenAndIfThatFails) {
   Layers layers;
   layers.change("a", "1");

@@ -102,5 +102,18 @@ TEST_F(TombstonesAtRest, FromBeforeTheStartAreDroppedAfterTheFirstScan) {
   EXPECT_EQ(cost_of_a_scan(), 0U);
 }
 
+TEST_F(TombstonesAtRest, BetweenLiveRowsFromBeforeTheStartAreDroppedAfterAListingInPages) {
+  for (int row = 0; row < kRows; row += 30)
+    ASSERT_TRUE(kv->write(put(fmt::format("a______{:06}", row), "v"), Access::kBlocking).ok());
+  restart();
+  const auto view = [this] { return kv->snapshot(Access::kBlocking); };
+  for (int row = 0; row < kRows; row += 3000)
+    contents(*view(), fmt::format("a______{:06}", row), fmt::format("a______{:06}", row + 3000));
+  tidy();
+  skipped = 0;
+  EXPECT_EQ(contents(*view()).size(), (kRows + 29) / 30);
+  EXPECT_EQ(skipped, 0U);
+}
+
 }  // namespace
 }  // namespace drumlin::kv::test

@@ -16,6 +16,7 @@ constexpr size_t kMaxTables = 4;
 // Readers seal tables before they are full, and each table slows reads down.
 constexpr size_t kMaxSealed = 32;
 constexpr size_t kFewPerTable = 8;  // "few" rows are an eighth of a table
+constexpr size_t kCursorsWorthASort = 16;
 
 std::optional<RowView> find_in(const Tables& tables, std::string_view key) {
   for (auto table = tables.rbegin(); table != tables.rend(); ++table) {
@@ -86,6 +87,25 @@ class MergedCursor final : public Cursor {
   bool on_row_ = false;  // else the position is that of `below_`
 };
 
+std::vector<RowView> sorted_rows(const Tables& tables, std::string_view lower,
+                                 std::string_view upper) {
+  std::vector<RowView> rows;
+  for (const auto& table : tables) {
+    std::vector<RowView> merged;
+    // For equal keys, the union takes the row of its first range.
+    std::ranges::set_union(table->sorted(lower, upper), rows, std::back_inserter(merged), {},
+                           &RowView::key, &RowView::key);
+    rows = std::move(merged);
+  }
+  return rows;
+}
+
+std::unique_ptr<Cursor> merged_cursor(const Tables& tables, std::vector<RowView> rows,
+                                      std::unique_ptr<Cursor> below) {
+  if (rows.empty()) return below;
+  return std::make_unique<MergedCursor>(tables, std::move(rows), std::move(below));
+}
+
 class MergedView final : public View {
  public:
   MergedView(Tables tables, std::unique_ptr<View> below)
@@ -97,12 +117,23 @@ class MergedView final : public View {
     return std::optional<std::string>(row->value);
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return cursor_with(tables_, below_->cursor(lower, upper), lower, upper);
+    return merged_cursor(tables_, rows_in(lower, upper), below_->cursor(lower, upper));
   }
 
  private:
+  // Finding a range in hash tables reads all their rows, and a job may open thousands of cursors.
+  std::vector<RowView> rows_in(std::string_view lower, std::string_view upper) const {
+    if (++cursors_ < kCursorsWorthASort) return sorted_rows(tables_, lower, upper);
+    if (cursors_ == kCursorsWorthASort) all_ = sorted_rows(tables_, {}, {});
+    const auto first = std::ranges::lower_bound(all_, lower, {}, &RowView::key);
+    if (upper.empty()) return {first, all_.end()};
+    return {first, std::ranges::lower_bound(first, all_.end(), upper, {}, &RowView::key)};
+  }
+
   const Tables tables_;
   const std::unique_ptr<View> below_;
+  mutable size_t cursors_ = 0;
+  mutable std::vector<RowView> all_;
 };
 
 }  // namespace
@@ -182,16 +213,7 @@ std::unique_ptr<View> view_with(Tables tables, std::unique_ptr<View> below) {
 
 std::unique_ptr<Cursor> cursor_with(const Tables& tables, std::unique_ptr<Cursor> below,
                                     std::string_view lower, std::string_view upper) {
-  std::vector<RowView> rows;
-  for (const auto& table : tables) {
-    std::vector<RowView> merged;
-    // For equal keys, the union takes the row of its first range.
-    std::ranges::set_union(table->sorted(lower, upper), rows, std::back_inserter(merged), {},
-                           &RowView::key, &RowView::key);
-    rows = std::move(merged);
-  }
-  if (rows.empty()) return below;
-  return std::make_unique<MergedCursor>(tables, std::move(rows), std::move(below));
+  return merged_cursor(tables, sorted_rows(tables, lower, upper), std::move(below));
 }
 
 }  // namespace drumlin::kv

@@ -47,6 +47,10 @@ void RemovalCounts::wrote(const Batch& batch) {
 
 void RemovalCounts::found(std::string_view first, std::string_view last, uint64_t tombstones) {
   clusters_.with([&](Clusters& clusters) {
+    // The pages of a listing add up, but a range that was seen before must not count twice.
+    const auto known = clusters.find(first.substr(0, kClusterBytes));
+    if (known != clusters.end() && (first < known->second.first || last > known->second.last))
+      tombstones += known->second.tombstones;
     Cluster& cluster = cluster_with(clusters, first, last);
     if (tombstones <= cluster.tombstones) return;
     cluster.tombstones = tombstones;

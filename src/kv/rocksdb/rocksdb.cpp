@@ -23,23 +23,15 @@
 #include "kv/rocksdb/pending_rows.h"
 #include "kv/rocksdb/removal_counts.h"
 #include "kv/rocksdb/row_cache.h"
+#include "kv/rocksdb/status.h"
+#include "kv/rocksdb/store_directory.h"
+#include "kv/rocksdb/table_files.h"
 #include "kv/rocksdb/working_space.h"
 
 namespace drumlin::kv {
 namespace {
 
-constexpr const char* kMarker = "drumlin-kv";
-constexpr const char* kNewMarker = "drumlin-kv.new";
 constexpr uint64_t kTablesPerWriteBuffer = 16;  // of pending rows
-constexpr std::string_view kFormat = "drumlin kv 1\n";
-
-Status status_of(const rocksdb::Status& s) {
-  if (s.ok()) return {};
-  if (s.IsIncomplete()) return {Code::kWouldBlock, s.ToString()};
-  if (s.IsCorruption()) return {Code::kCorrupt, s.ToString()};
-  if (s.IsNoSpace()) return {Code::kNoSpace, s.ToString()};
-  return {Code::kIo, s.ToString()};
-}
 
 rocksdb::Slice slice(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
@@ -48,9 +40,19 @@ std::string_view view(const rocksdb::Slice& bytes) {
   return {bytes.data(), bytes.size()};
 }
 
-rocksdb::ReadOptions read_options(Access access, const rocksdb::Snapshot* snapshot) {
+// How far a read may go for a block.
+enum class Reach : unsigned char { kBlockCache, kPageCache, kDisk };
+
+Access access_of(Reach reach) {
+  return reach == Reach::kDisk ? Access::kBlocking : Access::kNonBlocking;
+}
+
+rocksdb::ReadOptions read_options(Reach reach, const rocksdb::Snapshot* snapshot) {
   rocksdb::ReadOptions out;
-  out.read_tier = access == Access::kNonBlocking ? rocksdb::kBlockCacheTier : rocksdb::kReadAllTier;
+  out.read_tier = reach == Reach::kBlockCache ? rocksdb::kBlockCacheTier : rocksdb::kReadAllTier;
+  // No release has removed ranges. While it looks for them, RocksDB 7.8 drops the error of the first
+  // read in a table, and the scan leaves out the rest of that level (its pull request 11782).
+  out.ignore_range_deletions = true;
   out.verify_checksums = true;
   out.snapshot = snapshot;
   return out;
@@ -139,9 +141,10 @@ class GuardedFiles final : public rocksdb::FileSystemWrapper {
 
 class GuardedEnv final : public rocksdb::EnvWrapper {
  public:
-  GuardedEnv(rocksdb::Env* env, const std::shared_ptr<const Failure>& failure)
+  GuardedEnv(rocksdb::Env* env, const std::shared_ptr<rocksdb::FileSystem>& files,
+             const std::shared_ptr<const Failure>& failure)
       : rocksdb::EnvWrapper(env) {
-    file_system_ = std::make_shared<GuardedFiles>(env->GetFileSystem(), failure);
+    file_system_ = std::make_shared<GuardedFiles>(files, failure);
     system_clock_ = env->GetSystemClock();
   }
   const char* Name() const override { return "drumlin guard"; }
@@ -181,16 +184,20 @@ struct DeadRows {
 // known, and notes the range that it has found empty.
 class RocksCursor final : public Cursor {
  public:
-  // `horizon`: as EmptyRanges::horizon(), from before the snapshot of `options` or this call.
+  // `horizon`: as EmptyRanges::horizon(), from before `snapshot` or this call.
   RocksCursor(rocksdb::DB& db, std::shared_ptr<Failure> failure, DeadRows& dead, uint64_t horizon,
-              rocksdb::ReadOptions options, std::string_view lower, std::string_view upper)
+              Reach reach, const rocksdb::Snapshot* snapshot, std::string_view lower,
+              std::string_view upper)
       : failure_(std::move(failure)),
         dead_(dead),
+        reach_(reach),
         horizon_(horizon),
         lower_(lower),
         upper_(upper),
         lower_slice_(slice(lower_)),
         upper_slice_(slice(upper_)) {
+    const AccessScope scope(access_of(reach_));
+    rocksdb::ReadOptions options = read_options(reach, snapshot);
     options.iterate_lower_bound = &lower_slice_;
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
     options.max_skippable_internal_keys = EmptyRanges::kMinTombstones;
@@ -199,6 +206,9 @@ class RocksCursor final : public Cursor {
   }
   ~RocksCursor() override {
     if (skipped_ > 0 && dead_.on_skipped) dead_.on_skipped(skipped_);
+    if (tombstones_ < EmptyRanges::kMinTombstones) return;
+    const std::string& end = upper_.empty() || (valid() && !went_back_) ? from_ : upper_;
+    dead_.removals.found(valid() && went_back_ ? from_ : lower_, end, tombstones_);
   }
   RocksCursor(const RocksCursor&) = delete;
   RocksCursor& operator=(const RocksCursor&) = delete;
@@ -206,22 +216,27 @@ class RocksCursor final : public Cursor {
   bool valid() const override { return it_->Valid(); }
   void next() override {
     DRUMLIN_CHECK(valid());
+    const AccessScope scope(access_of(reach_));
     const uint64_t before = Waste::steps();
-    const uint64_t skips = skips_of_thread() + 1;  // RocksDB also counts the row that is left
+    Skips skips = skips_of_thread();
+    ++skips.rows;  // RocksDB also counts the row that is left
     from_.assign(view(it_->key())).push_back('\0');
     it_->Next();
     if (const uint64_t steps = Waste::steps() - before; steps > 1) dead_.waste.add(steps - 1);
     go_on_forward(skips);
   }
   void seek(std::string_view key) override {
-    const uint64_t skips = skips_of_thread();
+    const AccessScope scope(access_of(reach_));
+    const Skips skips = skips_of_thread();
     from_ = std::max(key, std::string_view(lower_));
     const auto empty = dead_.ranges.around(from_, horizon_);
     it_->Seek(slice(empty ? empty->end : from_));
     go_on_forward(skips);
   }
   void seek_before(std::string_view limit) override {
-    const uint64_t skips = skips_of_thread();
+    const AccessScope scope(access_of(reach_));
+    const Skips skips = skips_of_thread();
+    went_back_ = true;
     from_ = upper_.empty() ? limit : std::min(limit, std::string_view(upper_));
     step_before(from_);
     if (!has_stopped()) return count_skips(skips);
@@ -251,11 +266,20 @@ class RocksCursor final : public Cursor {
   Status status() const override { return failure_->seen(it_->status()); }
 
  private:
-  static uint64_t skips_of_thread() {
+  struct Skips {
+    uint64_t rows = 0;
+    uint64_t tombstones = 0;  // of these
+  };
+  static Skips skips_of_thread() {
     const rocksdb::PerfContext& counts = *rocksdb::get_perf_context();
-    return counts.internal_delete_skipped_count + counts.internal_key_skipped_count;
+    return {counts.internal_delete_skipped_count + counts.internal_key_skipped_count,
+            counts.internal_delete_skipped_count};
   }
-  void count_skips(uint64_t before) { skipped_ += std::max(skips_of_thread(), before) - before; }
+  void count_skips(Skips before) {
+    const Skips now = skips_of_thread();
+    skipped_ += std::max(now.rows, before.rows) - before.rows;
+    tombstones_ += now.tombstones - before.tombstones;
+  }
   // A block that is not in the cache has the same code.
   bool has_stopped() const {
     if (it_->Valid()) return false;
@@ -274,7 +298,7 @@ class RocksCursor final : public Cursor {
     if (at_limit()) it_->Prev();
   }
   // After a step that looks for the first row from `from_` on.
-  void go_on_forward(uint64_t skips) {
+  void go_on_forward(Skips skips) {
     if (!has_stopped()) return count_skips(skips);
     for (std::string at = from_; has_stopped();) {
       std::string stop = stopped_at();
@@ -288,17 +312,19 @@ class RocksCursor final : public Cursor {
     // A range without an end is not noted: requests always have one.
     found_empty({from_, valid() ? std::string(key()) : upper_}, skips);
   }
-  void found_empty(const EmptyRanges::Range& range, uint64_t skips_before) {
+  void found_empty(const EmptyRanges::Range& range, Skips before) {
     if (range.end <= range.begin) return;
-    const uint64_t tombstones = std::max(skips_of_thread(), skips_before) - skips_before;
+    const uint64_t tombstones = std::max(skips_of_thread().rows, before.rows) - before.rows;
     dead_.ranges.found_empty(range, tombstones, horizon_);
-    dead_.removals.found(range.begin, range.end, tombstones);
   }
 
   std::shared_ptr<Failure> failure_;
   DeadRows& dead_;
+  const Reach reach_;
   const uint64_t horizon_;
   uint64_t skipped_ = 0;
+  uint64_t tombstones_ = 0;
+  bool went_back_ = false;
   std::string from_;  // where the last step began
   std::string lower_;
   std::string upper_;
@@ -307,9 +333,11 @@ class RocksCursor final : public Cursor {
   std::unique_ptr<rocksdb::Iterator> it_;
 };
 
-Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure,
-                                        const rocksdb::ReadOptions& options, std::string_view key) {
+Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure, Reach reach,
+                                        const rocksdb::Snapshot* snapshot, std::string_view key) {
+  const AccessScope scope(access_of(reach));
   std::string value;
+  const rocksdb::ReadOptions options = read_options(reach, snapshot);
   const rocksdb::Status s = db.Get(options, slice(key), &value);
   if (s.IsNotFound()) return std::optional<std::string>();
   if (!s.ok()) return failure.seen(s);
@@ -327,11 +355,11 @@ Result<std::optional<std::string>> read(rocksdb::DB& db, Failure& failure,
 
 class RocksView final : public View {
  public:
-  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, DeadRows& dead, Access access)
+  RocksView(rocksdb::DB& db, std::shared_ptr<Failure> failure, DeadRows& dead, Reach reach)
       : db_(db),
         failure_(std::move(failure)),
         dead_(dead),
-        access_(access),
+        reach_(reach),
         horizon_(dead.ranges.horizon()),
         snapshot_(db.GetSnapshot()) {}
   ~RocksView() override { db_.ReleaseSnapshot(snapshot_); }
@@ -339,18 +367,18 @@ class RocksView final : public View {
   RocksView& operator=(const RocksView&) = delete;
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
-    return read(db_, *failure_, read_options(access_, snapshot_), key);
+    return read(db_, *failure_, reach_, snapshot_, key);
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
-    return std::make_unique<RocksCursor>(db_, failure_, dead_, horizon_,
-                                         read_options(access_, snapshot_), lower, upper);
+    return std::make_unique<RocksCursor>(db_, failure_, dead_, horizon_, reach_, snapshot_, lower,
+                                         upper);
   }
 
  private:
   rocksdb::DB& db_;
   std::shared_ptr<Failure> failure_;
   DeadRows& dead_;
-  Access access_;
+  Reach reach_;
   const uint64_t horizon_;  // before the snapshot
   const rocksdb::Snapshot* snapshot_;
 };
@@ -358,10 +386,12 @@ class RocksView final : public View {
 class RocksKv final : public Kv, private Upkeep {
  public:
   RocksKv(std::unique_ptr<rocksdb::Env> guard, std::unique_ptr<rocksdb::DB> db,
-          std::shared_ptr<Failure> failure, rocksdb::Env& env, const RocksOptions& options)
+          std::shared_ptr<Failure> failure, std::shared_ptr<OpenTables> tables, rocksdb::Env& env,
+          const RocksOptions& options)
       : guard_(std::move(guard)),
         db_(std::move(db)),
         failure_(std::move(failure)),
+        tables_(std::move(tables)),
         env_(env),
         path_(options.path),
         rows_(options.row_cache_bytes, options.cached_rows),
@@ -373,22 +403,21 @@ class RocksKv final : public Kv, private Upkeep {
   Result<std::optional<std::string>> get(std::string_view key) const override {
     return rows_.get(key, [this, &key]() -> Result<RowCache::Row> {
       if (auto row = pending_.find(key)) return std::move(*row);
-      return read(*db_, *failure_, read_options(Access::kNonBlocking, nullptr), key);
+      return read(*db_, *failure_, reach_of(Access::kNonBlocking), nullptr, key);
     });
   }
   std::unique_ptr<Cursor> cursor(std::string_view lower, std::string_view upper) const override {
     std::unique_ptr<Cursor> below;
     const auto tables = freeze([&] {
-      below =
-          std::make_unique<RocksCursor>(*db_, failure_, dead_, dead_.ranges.horizon(),
-                                        read_options(Access::kNonBlocking, nullptr), lower, upper);
+      below = std::make_unique<RocksCursor>(*db_, failure_, dead_, dead_.ranges.horizon(),
+                                            reach_of(Access::kNonBlocking), nullptr, lower, upper);
     });
     return cursor_with(tables, std::move(below), lower, upper);
   }
   std::unique_ptr<View> snapshot(Access access) const override {
     std::unique_ptr<View> below;
-    auto tables =
-        freeze([&] { below = std::make_unique<RocksView>(*db_, failure_, dead_, access); });
+    auto tables = freeze(
+        [&] { below = std::make_unique<RocksView>(*db_, failure_, dead_, reach_of(access)); });
     return view_with(std::move(tables), std::move(below));
   }
 
@@ -428,10 +457,15 @@ class RocksKv final : public Kv, private Upkeep {
   Room room_needed() const override { return space_.needed(); }
   bool untidy(bool tight) const override {
     tight_ = tight;
+    if (tables_->has_work()) return true;
     if (tight) return space_.purge_due();
     return dead_.waste.worth_a_flush() || dead_.removals.due() || space_.has_chosen_tables();
   }
   Status tidy() override {
+    if (tables_->has_work()) {
+      tables_->open_some(*db_);
+      return {};
+    }
     const bool purges = tight_ && space_.purge_due();
     if (!purges && !space_.has_chosen_tables()) {
       if (dead_.removals.due()) space_.choose_tables(dead_.removals);
@@ -444,7 +478,10 @@ class RocksKv final : public Kv, private Upkeep {
     DRUMLIN_TRY(failure_->get());
     return failure_->seen(done);
   }
-  void end_period() override { dead_.removals.end_period(); }
+  void end_period() override {
+    dead_.removals.end_period();
+    tables_->try_again();
+  }
   Status damage() const override { return failure_->damage(); }
   bool write_back_due() const override { return pending_.due() && failure_->get().ok(); }
   Status write_back() override {
@@ -452,6 +489,10 @@ class RocksKv final : public Kv, private Upkeep {
     return write_pending(Access::kBlocking);
   }
 
+  Reach reach_of(Access access) const {
+    if (access == Access::kBlocking) return Reach::kDisk;
+    return tables_->are_all_open() ? Reach::kPageCache : Reach::kBlockCache;
+  }
   void wrote(const Batch& batch) {
     rows_.written(batch);
     space_.wrote(batch);
@@ -495,6 +536,7 @@ class RocksKv final : public Kv, private Upkeep {
   std::unique_ptr<rocksdb::Env> guard_;
   std::unique_ptr<rocksdb::DB> db_;
   std::shared_ptr<Failure> failure_;
+  const std::shared_ptr<OpenTables> tables_;
   rocksdb::Env& env_;
   const std::string path_;
   mutable RowCache rows_;
@@ -537,6 +579,7 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   out.compression = rocksdb::kNoCompression;  // most bytes are bodies, and most of those compressed
   out.level_compaction_dynamic_level_bytes = true;
   out.max_bytes_for_level_base = 8 * in.write_buffer_bytes;
+  out.target_file_size_base = in.table_bytes;
   out.max_open_files = static_cast<int>(in.max_open_files);
   WorkingSpace::limit(in, out);
 
@@ -571,79 +614,15 @@ rocksdb::Options db_options(const RocksOptions& in, rocksdb::Env* env) {
   return out;
 }
 
-std::string parent_of(const std::string& path) {
-  const size_t end = path.find_last_not_of('/');
-  const size_t slash = end == std::string::npos ? end : path.rfind('/', end);
-  if (slash == std::string::npos) return path.starts_with('/') ? "/" : ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
-Status sync_directory(rocksdb::Env& env, const std::string& path) {
-  std::unique_ptr<rocksdb::Directory> directory;
-  DRUMLIN_TRY(status_of(env.NewDirectory(path, &directory)));
-  return status_of(directory->Fsync());
-}
-
-std::string twice(std::string_view text) {
-  return std::string(text) + std::string(text);
-}
-
-Status claim(rocksdb::Env& env, const std::string& path) {
-  const std::string fresh = path + "/" + kNewMarker;
-  DRUMLIN_TRY(status_of(rocksdb::WriteStringToFile(&env, twice(kFormat), fresh,
-                                                   /*should_sync=*/true)));
-  DRUMLIN_TRY(status_of(env.RenameFile(fresh, path + "/" + kMarker)));
-  DRUMLIN_TRY(sync_directory(env, path));
-  return sync_directory(env, parent_of(path));
-}
-
-// The directory is ours, whole as far as its names tell, or new and now claimed.
-Status prepare(rocksdb::Env& env, const std::string& path) {
-  DRUMLIN_TRY(status_of(env.CreateDirIfMissing(path)));
-  std::vector<std::string> names;
-  DRUMLIN_TRY(status_of(env.GetChildren(path, &names)));
-  std::sort(names.begin(), names.end());
-  const auto has = [&](std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  };
-  if (!has(kMarker)) {
-    for (const std::string& name : names) {
-      if (name == "." || name == ".." || name == "lost+found" || name == kNewMarker) continue;
-      if (name.starts_with(kDamagedStorePrefix)) continue;
-      return {Code::kFailedPrecondition,
-              "the directory is not ours: it has a file " + name + ", but no " + kMarker};
-    }
-    return claim(env, path);
-  }
-  std::string format;
-  DRUMLIN_TRY(status_of(rocksdb::ReadFileToString(&env, path + "/" + kMarker, &format)));
-  const bool ours = format.find(kFormat) != std::string::npos;
-  const std::string half = format.substr(0, format.find('\n') + 1);
-  if (!ours && format.size() == 2 * kFormat.size() && format != half + half) {
-    return {Code::kCorrupt, "both copies in its " + std::string(kMarker) + " differ"};
-  }
-  if (!ours) {
-    return {Code::kUnsupported, "its format is \"" + format.substr(0, format.find('\n')) +
-                                    "\", and this build knows \"drumlin kv 1\" only"};
-  }
-  // RocksDB would begin anew, and delete the rest.
-  const auto table = std::find_if(names.begin(), names.end(),
-                                  [](const std::string& name) { return name.ends_with(".sst"); });
-  if (!has("CURRENT") && table != names.end()) {
-    return {Code::kCorrupt, "there is " + *table + ", but no file CURRENT"};
-  }
-  DRUMLIN_ASSIGN(const bool lacks_a_flush, manifest_lacks_a_flush(env, path));
-  if (lacks_a_flush) {
-    return {Code::kCorrupt, "its MANIFEST is damaged, or shorter than after the last flush"};
-  }
-  return {};
-}
-
 Result<std::unique_ptr<Kv>> open(const RocksOptions& options) {
   rocksdb::Env* env = options.env != nullptr ? options.env : rocksdb::Env::Default();
-  DRUMLIN_TRY(prepare(*env, options.path));
+  DRUMLIN_TRY(prepare_directory(*env, options.path));
   const auto failure = std::make_shared<Failure>(options.before_flush);
-  auto guard = std::make_unique<GuardedEnv>(env, failure);
+  const bool has_place = options.place.disk != nullptr;
+  const auto tables = std::make_shared<OpenTables>(has_place ? options.max_open_files : 0);
+  auto files = env->GetFileSystem();
+  if (has_place) files = with_table_files(files, options.place, tables);
+  auto guard = std::make_unique<GuardedEnv>(env, files, failure);
   rocksdb::Options settings = db_options(options, guard.get());
   settings.listeners = {failure};
   rocksdb::DB* db = nullptr;
@@ -657,8 +636,8 @@ Result<std::unique_ptr<Kv>> open(const RocksOptions& options) {
   std::unique_ptr<rocksdb::DB> owned(db);
   // It has begun another MANIFEST.
   DRUMLIN_TRY(status_of(note_flushed(*db, *env, options.path)));
-  return std::unique_ptr<Kv>(
-      std::make_unique<RocksKv>(std::move(guard), std::move(owned), failure, *env, options));
+  return std::unique_ptr<Kv>(std::make_unique<RocksKv>(std::move(guard), std::move(owned), failure,
+                                                       tables, *env, options));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 // policy that acknowledges before it syncs must sync the log first, on RocksDB's own flushes too
 // (EventListener::OnFlushBegin).
 //
-// kNonBlocking reads look at write buffers and cache; kNonBlocking writes go into the pending rows
+// kNonBlocking reads look at write buffers and caches (table_files.h). kNonBlocking writes go into the pending rows
 // (pending_rows.h) or the write buffer, or nowhere while RocksDB wants writers to wait. Index and
 // filter blocks are in the cache as well, so memory is both caches and 4.25 * write_buffer_bytes,
 // and more only by what a batch exceeds its buffer. What RocksDB flushes stays in the cache: what
@@ -41,6 +41,10 @@ namespace rocksdb {
 class Env;
 }
 
+namespace drumlin {
+class BlockingDisk;
+}
+
 namespace drumlin::kv {
 
 // Subdirectories whose names begin with this hold earlier stores that were damaged. They are ignored.
@@ -48,11 +52,19 @@ inline constexpr std::string_view kDamagedStorePrefix = "damaged";
 
 struct RocksOptions {
   std::string path;  // made if it does not exist; its parent must
+  // The same directory as the runtime knows it. With it, kNonBlocking reads use the page cache too,
+  // once tidy() has opened all tables (open_tables.h).
+  struct Place {
+    BlockingDisk* disk = nullptr;  // must outlive the store
+    std::string directory;
+  };
+  Place place;
   uint64_t cache_bytes = 64u << 20;
   uint64_t write_buffer_bytes = 8u << 20;
   // See row_cache.h, which also says how these rows must be used.
   uint64_t row_cache_bytes = 32u << 20;
   std::function<bool(std::string_view key)> cached_rows;
+  uint64_t table_bytes = 64u << 20;  // at which a compaction begins the next table
   uint32_t max_open_files = 1024;
   rocksdb::Env* env =
       nullptr;  // RocksDB's operating system, for simulation and tests; null: the real one

@@ -76,8 +76,7 @@ void WorkingSpace::limit(const RocksOptions& in, rocksdb::Options& out) {
 WorkingSpace::WorkingSpace(rocksdb::DB& db, const RocksOptions& options)
     : db_(db),
       space_(options.space),
-      buffer_bytes_(kBuffersWithPending * options.write_buffer_bytes),
-      paused_(db.GetOptions().disable_auto_compactions) {
+      buffer_bytes_(kBuffersWithPending * options.write_buffer_bytes) {
   measure();
 }
 
@@ -115,10 +114,13 @@ uint64_t WorkingSpace::before_flush() {
   if (space_.compaction_bytes == 0 || !lock.had()) return written_;
   limit_level_zero(db_, space_.compaction_bytes);
   const bool pause = !has_room();
-  if (pause != paused_ &&
-      db_.SetOptions({{"disable_auto_compactions", pause ? "true" : "false"}}).ok()) {
-    paused_ = pause;
-  }
+  // A compaction that began before the pause may end it by stopping the writes, under its old
+  // options. Setting the option again makes RocksDB decide anew.
+  uint64_t writes_stopped = 0;
+  if (pause) db_.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &writes_stopped);
+  // A call that fails may have set the option all the same, so it is read back each time.
+  if (pause != db_.GetOptions().disable_auto_compactions || writes_stopped != 0)
+    db_.SetOptions({{"disable_auto_compactions", pause ? "true" : "false"}}).PermitUncheckedError();
   return written_;
 }
 

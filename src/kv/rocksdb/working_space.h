@@ -66,8 +66,7 @@ class WorkingSpace {
   std::atomic<uint64_t> flushed_ = 0;  // of these
   std::atomic<uint64_t> table_bytes_ = 0;
   std::atomic<bool> purge_due_ = false;
-  LockFlag pausing_;  // protects paused_
-  bool paused_;
+  LockFlag pausing_;        // held while compactions are paused or resumed
   std::string purge_from_;  // empty: no purge is in progress
   std::vector<RemovalCounts::Span> chosen_;
   std::atomic<bool> has_chosen_ = false;
