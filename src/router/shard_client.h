@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -80,6 +81,10 @@ class ShardClient {
   std::vector<Result<replica::QueryReply>> read_nearby(const std::vector<uint32_t>& shards,
                                                        const std::string& query, Instant deadline,
                                                        CallSite site = CallSite::here());
+  // Where this node's replica has the inline body that the leader has left out of `answer`, and that
+  // the entry `index` has brought. Nothing unless the replica gives the same answer at once.
+  std::optional<bodies::BodyKey> find_body_here(replica::QueryRequest request,
+                                                const replica::QueryReply& answer, LogIndex index);
 
   // How many answers to queries have come from shards of a standby. Any reactor may call it.
   uint64_t standby_answers() const { return standby_answers_.get(); }

@@ -1,7 +1,8 @@
-// ShardClient::read_nearby(): one query in many shards, with one request to each peer.
+// The reads of ShardClient that use this node's replicas, to save the transfer of large answers.
 //
-// A peer confirms the shards that it leads, and its answer also confirms those that this node
-// leads. A shard that is left without an answer is then asked by itself, with the usual retries.
+// read_nearby() makes one query in many shards, with one request to each peer. A peer confirms the
+// shards that it leads, and its answer also confirms those that this node leads. A shard that is
+// left without an answer is then asked by itself, with the usual retries.
 #include <algorithm>
 #include <memory>
 
@@ -137,6 +138,19 @@ std::vector<Result<replica::QueryReply>> ShardClient::read_nearby(
   for (NearbyRead& each : *reads)
     out.push_back(std::move(each.reply).value());
   return out;
+}
+
+std::optional<bodies::BodyKey> ShardClient::find_body_here(replica::QueryRequest request,
+                                                           const replica::QueryReply& answer,
+                                                           LogIndex index) {
+  if (local_.applied(request.shard) < index) return std::nullopt;
+  request.confirmed = index;
+  // With this deadline a replica whose disk stalls does not delay the request.
+  const Result<replica::QueryReply> own = local_.query(request, runtime_.clock().now());
+  // The replica may be behind or ahead of the leader's answer, and then names another body.
+  if (!own.ok() || own->reply != answer.reply) return std::nullopt;
+  runtime_.probe("router.body_of_own_replica");
+  return own->body_here;
 }
 
 }  // namespace drumlin::router

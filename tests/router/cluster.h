@@ -161,6 +161,7 @@ class Cluster {
   NodeId false_hint;  // if set: they name this one
   std::function<void(uint32_t shard, const shard::Command&)> before_apply;
   std::function<void(const shard::Query&)> before_query;
+  std::map<uint8_t, std::function<Rope()>> answers;  // to other requests, by their kind
 
   // --- what happened ---
   uint64_t proposals = 0;  // that reached a leader, refused or not
@@ -198,6 +199,7 @@ class Cluster {
     }
     void on_message(NodeId, uint8_t, Buffer) override {}
     Result<Rope> on_request(NodeId, uint8_t kind, Buffer payload) override {
+      if (cluster.answers.contains(kind)) return cluster.answers.at(kind)();
       // Chunks are taken, and forgotten.
       if (kind == replica::StoreChunk::kKind.number || kind == replica::FinishBody::kKind.number) {
         DRUMLIN_TRY(cluster.refuse_chunks);

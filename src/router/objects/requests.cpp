@@ -23,6 +23,18 @@ bool is_plain(const store::WriteTerms& terms) {
   return !terms.when.any() && !terms.request && !terms.source.any();
 }
 
+replica::QueryRequest query_for(const shard::BucketRecord& bucket, uint32_t shard,
+                                const store::GetObject& request) {
+  replica::QueryRequest query;
+  query.shard = shard;
+  query.query = shard::encode_query(shard::GetObject{bucket.name, bucket.incarnation, bucket.epoch,
+                                                     request.key, version_in(bucket, request.id)});
+  query.want_body = request.with_body;
+  query.max_body = request.max_body;
+  query.range = request.range;
+  return query;
+}
+
 }  // namespace
 
 Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) {
@@ -73,21 +85,14 @@ Result<Written> ObjectRequests::on(store::PutObject& request, const Call& call) 
 
 Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call) {
   const auto get = [&](const shard::BucketRecord& record) -> Result<GotObject> {
-    replica::QueryRequest query;
-    query.shard = access_.shard_of(record, request.key);
-    query.query =
-        shard::encode_query(shard::GetObject{record.name, record.incarnation, record.epoch,
-                                             request.key, version_in(record, request.id)});
-    query.want_body = request.with_body;
-    query.max_body = request.max_body;
-    query.range = request.range;
     GotObject out;
-    out.shard = query.shard;
+    out.shard = access_.shard_of(record, request.key);
+    const auto query = [&] { return query_for(record, out.shard, request); };
     out.bucket_owner = record.owner;
     BodyPins::Lookup lookup;
     const auto read = [&] {
-      if (request.with_body) lookup = pins_.begin_lookup(query.shard);
-      return shards_.read(std::move(query), call.deadline);
+      if (request.with_body) lookup = pins_.begin_lookup(out.shard);
+      return shards_.read(query(), call.deadline);
     };
     DRUMLIN_ASSIGN(replica::QueryReply answer, access_.ask_router(read));
     DRUMLIN_ASSIGN(auto&& reply, shard::decode_get_object_reply(answer.reply));
@@ -110,6 +115,13 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     out.body = std::move(answer.body);
     out.body_left_out = answer.body_left_out;
     if (!sealed) out.body_here = answer.body_here;
+    if (!sealed && answer.body_left_out && !answer.body_here && request.max_body > 0 &&
+        out.object.body.kind == shard::BodyKind::kInline) {
+      DRUMLIN_TRY(access_.on_router([&] {
+        out.body_here = shards_.find_body_here(query(), answer, LogIndex(out.object.body.index));
+        return Status();
+      }));
+    }
     out.parts = std::move(reply.parts);
     out.named = reply.named;
     out.marked = reply.marked;
