@@ -12,6 +12,7 @@ rpc::PeerOptions peer_options_of(const Config& config, const BufferPool& buffers
   options.requests = config.limits.peer_requests;
   options.request_bytes = config.limits.peer_request_bytes;
   options.buffers = buffers;
+  options.busy_percent = config.busy_reactor_percent;
   options.handshake_timeout = config.limits.peer_handshake_timeout;
   return options;
 }
@@ -21,6 +22,7 @@ rpc::ServerOptions server_options_of(const Config& config, const BufferPool& buf
   options.peer_requests = config.limits.peer_requests;
   options.peer_request_bytes = config.limits.peer_request_bytes;
   options.buffers = buffers;
+  options.busy_percent = config.busy_reactor_percent;
   options.max_reply_bytes_per_connection = config.limits.peer_reply_bytes;
   options.max_small_replies_per_connection = config.limits.peer_small_replies;
   options.max_handshakes = config.limits.peer_handshakes;
@@ -29,28 +31,14 @@ rpc::ServerOptions server_options_of(const Config& config, const BufferPool& buf
   return options;
 }
 
-// OpenSSL keeps state for each thread that uses a context, so each reactor has its own. That of
-// another reactor ends there, with its last connection.
 rpc::Encrypt peer_encryption(Runtime& first) {
-  struct Contexts {
-    std::shared_ptr<const tls::Context> of_first;
-    std::vector<std::weak_ptr<const tls::Context>> of_others;  // each uses only its own element
-  };
-  const auto contexts = std::make_shared<Contexts>();
-  contexts->of_others.resize(first.other_reactors().size());
-  return [&first, contexts](Runtime& reactor, std::unique_ptr<Stream> below, std::string key,
-                            bool accepting) {
-    const std::span<Runtime* const> others = first.other_reactors();
-    const auto other = static_cast<size_t>(std::ranges::find(others, &reactor) - others.begin());
-    auto context = &reactor == &first ? contexts->of_first : contexts->of_others.at(other).lock();
-    if (context == nullptr) context = tls::Context::shared_key(reactor);
-    if (&reactor == &first) {
-      contexts->of_first = context;
-    } else {
-      contexts->of_others[other] = context;
-    }
+  // Made on demand, because a single node never needs it.
+  const auto context = std::make_shared<std::shared_ptr<const tls::Context>>();
+  return [&first, context](Runtime& reactor, std::unique_ptr<Stream> below, std::string key,
+                           bool accepting) {
+    if (*context == nullptr) *context = tls::Context::shared_key(first);
     reactor.probe("rpc.encrypted");
-    return tls::shared_key_stream(reactor, context, std::move(key), accepting, std::move(below));
+    return tls::shared_key_stream(reactor, *context, std::move(key), accepting, std::move(below));
   };
 }
 

@@ -1,5 +1,7 @@
 #include "rpc/frame.h"
 
+#include "runtime/layered_stream.h"
+
 #include <algorithm>
 #include <cstring>
 
@@ -72,6 +74,11 @@ Status FrameStream::write(std::span<const Frame> frames) {
     }
   }
   return stream_->write_all(pieces);
+}
+
+Status FrameStream::attach(Runtime& runtime) {
+  if (clock_ != nullptr) clock_ = &runtime.clock();
+  return attach_stream(stream_, runtime);
 }
 
 Result<size_t> FrameStream::read_some(std::span<char> into) {

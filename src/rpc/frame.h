@@ -35,6 +35,10 @@
 #include "runtime/clock.h"
 #include "runtime/network.h"
 
+namespace drumlin {
+class Runtime;
+}
+
 namespace drumlin::rpc {
 
 inline constexpr size_t kFrameHeaderBytes = 28;
@@ -115,6 +119,8 @@ class FrameStream final : public Frames {
   bool should_yield() override;
   void close() override { stream_->close(); }
   Stream& stream() { return *stream_; }
+  // As attach_stream() (runtime/layered_stream.h). The patience is then measured by that reactor.
+  Status attach(Runtime& runtime);
 
  private:
   // What protects the frames of one direction.

@@ -24,7 +24,7 @@ struct DiskPosition {
   bool operator==(const DiskPosition&) const = default;
 };
 
-// Makes TLS of a stream of any reactor, under a key that both sides know. Does not yield.
+// Makes TLS of a stream of the first reactor, under a key that both sides know. Does not yield.
 using Encrypt = std::function<std::unique_ptr<Stream>(
     Runtime& reactor, std::unique_ptr<Stream> below, std::string key, bool accepting)>;
 

@@ -329,7 +329,8 @@ Status Peer::run_connection(LaneState& state, Lane lane) {
   // Shared, because the connection must outlive both of its fibers.
   const std::shared_ptr<Frames> frames =
       frames_for(runtime_, self_, session, std::move(stream),
-                 {false, options_.patience[static_cast<size_t>(lane)], options_.buffers});
+                 {false, options_.patience[static_cast<size_t>(lane)], options_.buffers,
+                  options_.busy_percent});
   takes_chunk_lane_ = session.takes_chunk_lane;
   state.broken = false;
   state.heard = state.stated_at = runtime_.clock().now();

@@ -55,7 +55,8 @@ struct PeerOptions {
   // Each Rank (kind.h) has these limits for itself.
   size_t requests = 512;
   size_t request_bytes = 256u << 20;
-  BufferPool buffers = {};  // for replies
+  BufferPool buffers = {};    // for replies
+  uint32_t busy_percent = 0;  // see FramesOptions
 };
 
 class Peer final : public Channel {

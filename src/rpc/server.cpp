@@ -218,8 +218,9 @@ void Server::serve(std::unique_ptr<Stream> stream) {
   stream->set_read_deadline(kNever);
   stream->set_write_deadline(kNever);
   arrival.let_go();
-  auto frames = frames_for(runtime_, self_, *session, std::move(stream),
-                           {.accepting = true, .buffers = options_.buffers});
+  auto frames = frames_for(
+      runtime_, self_, *session, std::move(stream),
+      {.accepting = true, .buffers = options_.buffers, .busy_percent = options_.busy_percent});
   converse(std::make_shared<Connection>(runtime_, std::move(frames), *session));
 }
 

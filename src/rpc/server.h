@@ -45,7 +45,8 @@ struct ServerOptions {
   // Limit for one connection of unwritten answers to pings and of refusals. A peer that lets so
   // many accumulate is not reading; its connection is not read until that changes or it times out.
   size_t max_small_replies_per_connection = 4096;
-  BufferPool buffers = {};  // for messages and requests
+  BufferPool buffers = {};    // for messages and requests
+  uint32_t busy_percent = 0;  // see FramesOptions
   // Serves a node that wants to join, within `deadline`. It may replace the stream by one that owns
   // it. Yields. Null: such connections are closed.
   std::function<void(std::unique_ptr<Stream>& stream, uint64_t token, Instant deadline)> on_join =

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "runtime/layered_stream.h"
 #include "tls/parts.h"
 
 namespace drumlin::tls {
@@ -137,17 +138,24 @@ class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Runtime& runtime, std::shared_ptr<const Context> context,
              std::unique_ptr<Stream> below, StreamOptions options, bool accepting)
-      : runtime_(runtime),
+      : runtime_(&runtime),
         context_(std::move(context)),
         below_(std::move(below)),
         options_(std::move(options)),
         ssl_(SSL_new(context_->parts().ssl.get())),
-        changed_(runtime.scheduler(), runtime.clock()) {
+        changed_(std::make_unique<WaitQueue>(runtime.scheduler(), runtime.clock())) {
     DRUMLIN_CHECK(ssl_ != nullptr, take_errors());
     attach(ssl_.get(), wire_);
     accepting ? SSL_set_accept_state(ssl_.get()) : SSL_set_connect_state(ssl_.get());
     refresh_deadlines();
   }
+
+  // Connections between nodes change threads, so their context may end on another one than this.
+  ~Connection() {
+    if (!shared_key_.empty()) context_->parts().library.leave_thread();
+  }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
 
   void expect(std::string host);
   void use_key(std::string key) {
@@ -164,13 +172,22 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void set_deadline(Way way, Instant deadline) {
     (way == Way::kRead ? read_deadline_ : write_deadline_) = deadline;
     refresh_deadlines();
-    changed_.notify_all();
+    changed_->notify_all();
   }
   void shutdown_write();
   void close() {
     if (std::exchange(closed_, true)) return;
-    below_->close();
-    changed_.notify_all();
+    if (below_ != nullptr) below_->close();
+    changed_->notify_all();
+  }
+  void detach() {
+    below_->detach();
+    context_->parts().library.leave_thread();
+  }
+  Status attach_to(Runtime& runtime) {
+    runtime_ = &runtime;
+    changed_ = std::make_unique<WaitQueue>(runtime.scheduler(), runtime.clock());
+    return attach_stream(below_, runtime);
   }
   Endpoint peer() const { return below_->peer(); }
   std::string_view version() const { return established_ ? SSL_get_version(ssl_.get()) : ""; }
@@ -197,14 +214,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
     below_->set_write_deadline(deadline_of(writing_for_));
   }
 
-  Runtime& runtime_;
+  Runtime* runtime_;
   std::string shared_key_;
   const std::shared_ptr<const Context> context_;
-  const std::unique_ptr<Stream> below_;
+  std::unique_ptr<Stream> below_;  // null if attach_to() has failed
   const StreamOptions options_;
   Wire wire_;  // before ssl_, which reaches it
   const SslPtr ssl_;
-  WaitQueue changed_;
+  std::unique_ptr<WaitQueue> changed_;
 
   Instant read_deadline_ = kNever;
   Instant write_deadline_ = kNever;
@@ -259,7 +276,7 @@ void Connection::expect(std::string host) {
   // A server with several certificates chooses by it (RFC 6066, 3: never an address).
   if (by_name) DRUMLIN_CHECK_EQ(SSL_set_tlsext_host_name(ssl_.get(), host.c_str()), 1);
   X509_VERIFY_PARAM* rules = SSL_get0_param(ssl_.get());
-  X509_VERIFY_PARAM_set_time(rules, unix_nanos(runtime_.clock().wall()) / 1'000'000'000);
+  X509_VERIFY_PARAM_set_time(rules, unix_nanos(runtime_->clock().wall()) / 1'000'000'000);
   if (context_->parts().trust == Context::Trust::kPinned) return;
   X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   DRUMLIN_CHECK((by_name ? X509_VERIFY_PARAM_set1_host(rules, host.c_str(), host.size())
@@ -276,8 +293,8 @@ Instant Connection::deadline_of(Way way) const {
 // Until something has changed, or there is no more time.
 Status Connection::wait(Way way) {
   const Instant deadline = deadline_of(way);
-  if (deadline <= runtime_.clock().now()) return {Code::kTimeout, "deadline passed"};
-  (void)changed_.wait(deadline);
+  if (deadline <= runtime_->clock().now()) return {Code::kTimeout, "deadline passed"};
+  (void)changed_->wait(deadline);
   return {};
 }
 
@@ -313,7 +330,7 @@ Status Connection::flush(Way way) {
 }
 
 Status Connection::send(Way way) {
-  const Busy busy(flushing_, changed_);
+  const Busy busy(flushing_, *changed_);
   writing_for_ = way;
   refresh_deadlines();
   while (unsent()) {
@@ -334,7 +351,7 @@ Status Connection::send(Way way) {
 
 // What OpenSSL has to say about a failure, for as long as a last word may take.
 void Connection::last_word() {
-  end_deadline_ = after(runtime_.clock(), kEndTime);
+  end_deadline_ = after(runtime_->clock(), kEndTime);
   flush(Way::kEnd).ignore();  // who does not hear it has left
 }
 
@@ -349,7 +366,7 @@ Status Connection::establish(Way way) {
     if (!shaking_) break;
     DRUMLIN_TRY(wait(way));
   }
-  const Busy busy(shaking_, changed_);
+  const Busy busy(shaking_, *changed_);
   const Status status = shake_hands(way);
   if (closed_) return closed_by_us();
   if (status.ok()) {
@@ -357,7 +374,7 @@ Status Connection::establish(Way way) {
     refresh_deadlines();
   } else {
     // Not its own deadline but the caller's: it can go on.
-    const bool late = options_.handshake_deadline <= runtime_.clock().now();
+    const bool late = options_.handshake_deadline <= runtime_->clock().now();
     if (status.is(Code::kTimeout) && !late) return status;
     failure_ = status.with_context("TLS handshake").with_reason(Reason::kTlsHandshake);
   }
@@ -394,7 +411,7 @@ Status Connection::step(Way way, Outcome& outcome) {
   }
   DRUMLIN_TRY(options_.offloads->acquire(1, deadline_of(way)));
   const Permit permit(*options_.offloads);
-  runtime_.compute([&] {
+  runtime_->compute([&] {
     outcome = attempt_handshake();
     context_->parts().library.leave_thread();
   });
@@ -512,14 +529,14 @@ void Connection::shutdown_write() {
     return;
   }
   (void)attempt([](SSL* ssl) { return SSL_shutdown(ssl); });  // 0: the other side has yet to
-  runtime_.spawn("tls close_notify", [self = shared_from_this()] {
+  runtime_->spawn("tls close_notify", [self = shared_from_this()] {
     self->last_word();
     self->below_ended_ = true;
     if (!self->closed_) self->below_->shutdown_write();
   });
 }
 
-class TlsStream final : public Stream {
+class TlsStream final : public LayeredStream {
  public:
   explicit TlsStream(std::shared_ptr<Connection> connection) : connection_(std::move(connection)) {}
   ~TlsStream() override { connection_->close(); }
@@ -540,6 +557,8 @@ class TlsStream final : public Stream {
   }
   void shutdown_write() override { connection_->shutdown_write(); }
   void close() override { connection_->close(); }
+  void detach() override { connection_->detach(); }
+  Status attach(Runtime& runtime) override { return connection_->attach_to(runtime); }
   Endpoint peer() const override { return connection_->peer(); }
   std::string_view tls_version() const override { return connection_->version(); }
 

@@ -36,6 +36,10 @@ SETTING("node.host", std::string, host, {},
 SETTING("node.host_nodes", uint32_t, host_nodes, 1,
     "How many nodes run on `node.host`. The default reactors and cache are divided by it.",
     {1, 128})
+SETTING("node.busy_reactor_percent", uint32_t, busy_reactor_percent, 40,
+    "While the first of three or more [reactors](CONFIGURING.md#several-cores) uses this share of a "
+    "core, the others carry the traffic between nodes. 0: they always do.",
+    {0, 100})
 SETTING("node.region", std::string, region, s3::Settings().region,
     "Region that S3 signatures must name. The same on all nodes.")
 

@@ -208,7 +208,8 @@ class SmallRequestsBetweenNodes(unittest.TestCase):
                 self.assertEqual(client.list_objects_v2(Bucket=where["Bucket"], Prefix=where["Key"])["KeyCount"], 0)
 
     def test_clients_read_what_they_wrote_while_a_node_stops_and_returns(self) -> None:
-        settings = {"node.reactors": str(REACTORS), "cluster.shards": "16", "timers.audit_ms": "1000"}
+        settings = {"node.reactors": str(REACTORS), "cluster.shards": "16", "timers.audit_ms": "1000",
+                    "node.busy_reactor_percent": "2"}
         with World(3, settings, tls=False) as world, concurrent.futures.ThreadPoolExecutor(18) as pool:
             self.create_buckets(world)
             clients = [world.s3(1 + number % 2, retries=8, timeout=60) for number in range(18)]
