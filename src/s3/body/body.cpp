@@ -107,7 +107,11 @@ Outcome<Memory> acquire_body_bytes(Context& context, uint64_t size, Instant dead
   const uint64_t user = context.caller.user();
   const ScopedSpan span(context.runtime, "reserve memory");
   const auto taken = context.store.ask(store::TakeMemory{user, bytes}, store::for_front(deadline));
-  if (!taken.ok()) return from_store(Status(Code::kExhausted));
+  if (!taken.ok()) {
+    return from_store({Code::kExhausted,
+                       "no memory for the body in time: see limits.body_bytes_in_flight and "
+                       "limits.body_bytes_per_user"});
+  }
   return Memory(context.store, user, bytes);
 }
 

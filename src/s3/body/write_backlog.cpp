@@ -32,4 +32,15 @@ Status WriteBacklog::await_room(Runtime& runtime, uint64_t size, Instant deadlin
   return {};
 }
 
+std::shared_ptr<const WriteBacklog> WriteBacklogs::of(uint64_t user, uint64_t size) const {
+  if (size < WriteBacklog::kMinBytes) return {std::shared_ptr<void>(), &unused_};
+  return by_user_.with([&](auto& by_user) {
+    std::shared_ptr<const WriteBacklog> backlog = by_user[user].lock();
+    if (backlog != nullptr) return backlog;
+    std::erase_if(by_user, [](const auto& each) { return each.second.expired(); });
+    by_user[user] = backlog = std::make_shared<const WriteBacklog>(limit_);
+    return backlog;
+  });
+}
+
 }  // namespace drumlin::s3

@@ -3,10 +3,13 @@
 //
 // Otherwise these would take all memory, so that downloads wait too, and a body that gets no turn
 // in time would have been received and hashed for nothing. Bodies that are still arriving do not
-// count, so a slow upload delays no other request. All reactors of the node use it.
+// count, so a slow upload delays no other request. Each user has a backlog of their own, because
+// bodies for a shard without a leader stay in it until their deadline. All reactors use it.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 
 #include "base/concurrency/guarded.h"
 #include "runtime/reactors.h"
@@ -40,6 +43,18 @@ class WriteBacklog {
   const uint64_t limit_;
   mutable Guarded<uint64_t> bytes_;
   mutable SharedSemaphore line_{1};  // held by the first that waits
+};
+
+class WriteBacklogs {
+ public:
+  explicit WriteBacklogs(uint64_t limit_of_each) : limit_(limit_of_each) {}
+  // It lasts while a request has it. For a small body it is nobody's, and always has room.
+  std::shared_ptr<const WriteBacklog> of(uint64_t user, uint64_t size) const;
+
+ private:
+  const uint64_t limit_;
+  const WriteBacklog unused_{0};
+  mutable Guarded<std::map<uint64_t, std::weak_ptr<const WriteBacklog>>> by_user_;
 };
 
 }  // namespace drumlin::s3

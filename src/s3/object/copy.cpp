@@ -118,7 +118,7 @@ Outcome<Source> open(Context& context, const Request& request, const Target& tar
     room = out.got.object.size;
     DRUMLIN_S3_ASSIGN(out.memory, acquire_body_bytes(context, times * room, context.deadline()));
   }
-  return from_store(Status(Code::kExhausted));
+  return from_store({Code::kExhausted, "the source grew each time that it was read"});
 }
 
 // What the bytes of a copy are found to be, as far as somebody wants to know. Shared with offload

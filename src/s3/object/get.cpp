@@ -218,7 +218,7 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
       return Fetched{std::move(*got), std::move(memory)};
     }
   }
-  return from_store(Status(Code::kExhausted));
+  return from_store({Code::kExhausted, "the object grew each time that it was read"});
 }
 
 // Without credentials, any link could change the headers of the answer, such as its Content-Type.

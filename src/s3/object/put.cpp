@@ -45,12 +45,14 @@ struct Putting {
 
   Outcome<Result<store::Written>> whole() {
     const Instant deadline = context.deadline();
-    if (!context.intake.backlog.await_room(context.runtime, plan.size, deadline).ok())
-      return from_store(Status(Code::kExhausted));
+    const auto backlog = context.intake.backlogs.of(context.caller.user(), plan.size);
+    if (!backlog->await_room(context.runtime, plan.size, deadline).ok()) {
+      return from_store({Code::kExhausted, "too many large writes wait to be stored"});
+    }
     DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, deadline));
     DRUMLIN_S3_ASSIGN(Body body, read_body(context, request, plan));
     describe(std::move(body.digests));
-    const WriteBacklog::Entry waiting(context.intake.backlog, plan.size);
+    const WriteBacklog::Entry waiting(*backlog, plan.size);
     return context.ask(store::PutObject{request.target.bucket, request.target.key,
                                         std::move(attributes), std::move(body.blob), terms,
                                         encryption});

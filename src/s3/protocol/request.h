@@ -74,7 +74,7 @@ struct Caller {
 struct Intake {
   BufferPool buffers;
   Md5Queue md5;
-  WriteBacklog backlog;
+  WriteBacklogs backlogs;
 };
 
 // What operations need of the node.

@@ -28,6 +28,21 @@ TEST(WriteBacklog, OnlyLargeBodiesWaitAndOnlyWhileItIsFull) {
   });
 }
 
+TEST(WriteBacklog, TheBodiesOfOneUserDoNotHoldBackAnother) {
+  drumlin::test::World world;
+  const WriteBacklogs backlogs(kBody);
+  world.run([&] {
+    const auto has_room = [&](uint64_t user, uint64_t size) {
+      return backlogs.of(user, size)->await_room(world, size, after(world.clock(), 1s)).ok();
+    };
+    const auto full = backlogs.of(1, kBody);
+    const WriteBacklog::Entry stuck(*full, kBody);
+    EXPECT_TRUE(has_room(2, kBody));
+    EXPECT_FALSE(has_room(1, kBody));
+    EXPECT_TRUE(has_room(1, WriteBacklog::kMinBytes - 1));
+  });
+}
+
 TEST(WriteBacklog, ALongLineKeepsTheStoreBusyWithFewBodies) {
   drumlin::test::World world;
   const WriteBacklog backlog(20 * kBody);
