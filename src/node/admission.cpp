@@ -110,7 +110,7 @@ void Node::Parts::start_membership() {
   runtime.spawn("controller", [this] { controller->run(failed); });
   runtime.spawn("addresses", [this] { address_book->run(failed); });
   runtime.spawn("catalogue copy", [this] { catalogue_copy->run(failed); });
-  runtime.spawn("commits", [this] { record_commits(self, replicas->groups()); });
+  runtime.spawn("commits", [this] { record_commits(self, *services, replicas->groups()); });
   admit_if_due();
 }
 

@@ -100,6 +100,8 @@ struct Services {
   RateMeter proposed{};     // rate of proposals to all groups that lead
   // There are new events of a feed in a shard whose leader this node had asked (shard::ReadFeed::tell).
   std::function<void(uint32_t shard)> on_news{};
+  // LifeCycle::known_commit() of some group has changed. May be empty.
+  std::function<void()> on_commit{};
   // Reads a whole body from stores that were set aside as damaged; may be empty. Blocks. kNotFound.
   std::function<Result<Blob>(const bodies::BodyKey&)> former_body{};
   drives::BodyFiles* files = nullptr;  // null if the kv is in memory, and in tests

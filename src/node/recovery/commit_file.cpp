@@ -1,5 +1,8 @@
 #include "node/recovery/commit_file.h"
 
+#include <memory>
+#include <utility>
+
 #include "node/recovery/checked_file.h"
 
 namespace drumlin::node {
@@ -8,6 +11,8 @@ namespace {
 constexpr const char* kCommitsPath = "commits";
 constexpr std::string_view kCommitsMagic = "DrCm";
 constexpr Duration kCommitsInterval = 50ms;
+// For what changes without a commit, such as a snapshot, and to repeat a write that has failed.
+constexpr Duration kIdleCommitsInterval = 1s;
 
 using Commits = std::vector<std::pair<LogIndex, Term>>;
 
@@ -39,12 +44,26 @@ void load_commits(const LocalNode& self, const replica::Groups& groups) {
   }
 }
 
-void record_commits(const LocalNode& self, const replica::Groups& groups) {
+void record_commits(const LocalNode& self, replica::Services& services,
+                    const replica::Groups& groups) {
+  struct CommitNews {
+    WaitQueue waiter;
+    bool is_set = false;
+  };
+  // Shared, because the groups may outlive this fiber.
+  const std::shared_ptr<CommitNews> news(
+      new CommitNews{{self.runtime.scheduler(), self.runtime.clock()}});
+  services.on_commit = [news] {
+    if (!std::exchange(news->is_set, true)) news->waiter.notify_one();
+  };
   std::unique_ptr<File> file;
   Commits written;
   Commits now;
   for (bool runs = true; runs;) {
     runs = self.runtime.sleep_for(kCommitsInterval, &self.failed).ok();
+    if (runs && !news->is_set)
+      (void)news->waiter.wait(after(self.runtime.clock(), kIdleCommitsInterval), &self.failed);
+    news->is_set = false;
     if (self.config.members.size() == 1) continue;
     now.clear();
     for (const auto& [id, group] : groups)

@@ -14,6 +14,7 @@ namespace drumlin::node {
 // Passes the file to the replicas, before they take any message. Yields.
 void load_commits(const LocalNode& self, const replica::Groups& groups);
 // Keeps it up to date until the node stops, in a fiber of its own.
-void record_commits(const LocalNode& self, const replica::Groups& groups);
+void record_commits(const LocalNode& self, replica::Services& services,
+                    const replica::Groups& groups);
 
 }  // namespace drumlin::node

@@ -17,7 +17,9 @@ void store_bound(wal::Superblock& block, GroupId group, const raft::Damage& dama
 }
 
 void LifeCycle::remember_commit(LogIndex index, Term term) {
-  if (core_.log().matches(index, term)) known_commit_ = std::max(known_commit_, index);
+  if (index <= known_commit_ || !core_.log().matches(index, term)) return;
+  known_commit_ = index;
+  if (services_.on_commit) services_.on_commit();
 }
 
 std::pair<LogIndex, Term> LifeCycle::known_commit() const {
@@ -85,6 +87,7 @@ Status LifeCycle::give_up_copy(const std::function<Status()>& erase_chunks) {
   core_.forget_log(
       {services_.superblock.get().boot_counter, raft::LossKind::kAccepted, Term(), LogIndex()});
   known_commit_ = LogIndex();
+  if (services_.on_commit) services_.on_commit();
   DRUMLIN_TRY(group_.log_.discard());
   group_.applier_->sweep();
   const Status erased = erase_chunks();

@@ -21,6 +21,7 @@ void MissingBodies::insert(Entry entry) {
   shard.by_state.at(static_cast<size_t>(body.state)).insert(number);
   if (body.state < State::kDeferred) shard.obtainable.insert(body.entry);
   if (body.state != State::kArriving) shard.since.insert(entry.since);
+  if (body.state == State::kArriving) ++arriving_;
   if (!entry.busy) by_time_.emplace(body.due, body.shard, number);
   shard.entries.emplace(number, std::move(entry));
 }
@@ -32,6 +33,7 @@ std::optional<MissingBodies::Entry> MissingBodies::extract(uint32_t number, uint
   shard.by_state.at(static_cast<size_t>(out.body.state)).erase(body);
   if (out.body.state < State::kDeferred) shard.obtainable.extract(out.body.entry);
   if (out.body.state != State::kArriving) shard.since.extract(out.since);
+  if (out.body.state == State::kArriving) --arriving_;
   by_time_.erase({out.body.due, number, body});
   return out;
 }
@@ -114,6 +116,7 @@ void MissingBodies::reschedule(uint32_t shard, uint64_t body, State state, Insta
 }
 
 void MissingBodies::end_arrivals(Instant before) {
+  if (arriving_ == 0) return;
   for (uint32_t number = 0; number < shards_.size(); ++number) {
     for (const uint64_t body : std::set(in_state(number, State::kArriving))) {
       const Entry& entry = shards_[number].entries.at(body);

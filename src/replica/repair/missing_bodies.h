@@ -123,6 +123,7 @@ class MissingBodies {
   static void add_to(Summary& out, const Shard& shard);
 
   std::deque<Shard> shards_;  // by number, because each Raft message looks one up
+  size_t arriving_ = 0;       // of all shards, so that an idle tick looks at none
   FaultyFiles files_;
   std::set<std::tuple<Instant, uint32_t, uint64_t>> by_time_;  // of those that are not busy
 };
