@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "base/hash/aead_detached.h"
 
 namespace drumlin {
 namespace {

@@ -23,6 +23,10 @@ std::string aead_encrypt(std::string_view key, std::string_view nonce, std::stri
 // Returns nullopt if `sealed`, `also`, the nonce or the key differ from those of aead_encrypt().
 std::optional<std::string> aead_open(std::string_view key, std::string_view nonce,
                                      std::string_view sealed, std::string_view also = {});
+// The same for a tag that is stored apart from its ciphertext.
+std::optional<std::string> aead_open_detached(std::string_view key, std::string_view nonce,
+                                              std::string_view ciphertext, std::string_view tag,
+                                              std::string_view also = {});
 
 // GMAC: the AES-256-GCM tag of bytes that are only authenticated. Several times faster than
 // HMAC-SHA256, but two different messages must never have the same key and number. Not for

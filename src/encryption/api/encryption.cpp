@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/hash/aead.h"
-#include "base/hash/aead_detached.h"
 #include "base/hash/digest.h"
 
 namespace drumlin::encryption {
