@@ -102,6 +102,13 @@ TEST_F(QuietGroupsTest, AFollowerWithWorkTakesTheRosterForAHeartbeatUntilItsLead
   EXPECT_EQ(nodes[0].groups.count(), 0U);
 }
 
+TEST_F(QuietGroupsTest, ARosterIsNoHeartbeatForAGroupThatItsSenderDoesNotLead) {
+  nodes[1].idle.reset();
+  nodes[1].groups.touch(kGroup);
+  run(1);
+  EXPECT_TRUE(nodes[1].groups.hear(NodeId(1), Roster()).none());
+}
+
 TEST(Roster, AShortOneIsRefused) {
   EXPECT_TRUE(Roster::decode(Roster().encode().substr(1)).is(Code::kCorrupt));
 }

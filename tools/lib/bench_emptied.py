@@ -151,8 +151,9 @@ def run(harness: Harness, options: argparse.Namespace, results: list[Cell]) -> N
                     "  first listing: {first_listing_ms:.2f} ms, of a new bucket {new_first_listing_ms:.2f} ms\n"
                     "  steady listing: {steady_listing_ms:.2f} ms, of a new bucket {new_listing_ms:.2f} ms "
                     "(x{listing_ratio:.2f})\n"
-                    "  all work in the {seconds:g} s of these listings: {afterwards_cpu_ms:.0f} ms, of the other "
-                    "node {new_afterwards_cpu_ms:.0f} ms".format(growth=growth, seconds=options.idle_seconds, **result))
+                    "  all work in the {seconds:g} s of these listings: {afterwards_cpu_ms:.0f} ms, of a node "
+                    "with a new bucket {new_afterwards_cpu_ms:.0f} ms"
+                    .format(growth=growth, seconds=options.idle_seconds, **result))
         harness.say(f"  rows skipped: {result['rows_skipped_emptying']:,.0f} while emptying, "
                     f"{result['rows_skipped_listing']:,.0f} during {SAMPLES * LISTINGS + 1} listings"
                     if "rows_skipped_emptying" in result else f"  rows skipped: this server has no {SKIPPED}")
