@@ -191,6 +191,13 @@ void RaftChecker::taken_over(NodeId node, GroupId id, const raft::HardState& sta
   }
   known = state;
   swapped_.erase({node, id});
+  // Such a term may get another leader.
+  Term remembered;
+  for (const auto& [other, replica] : group.replicas) {
+    if (!swapped_.contains({other, id}))
+      remembered = std::max(remembered, replica.durable_state.term);
+  }
+  group.leaders.erase(group.leaders.upper_bound(remembered), group.leaders.end());
 }
 
 void RaftChecker::claims_damage(NodeId node, std::string_view what) {
