@@ -72,7 +72,7 @@ TEST_F(QuietGroupsTest, ANewEntryWakesTheLeaderAtOnceAndThenItsFollowers) {
   EXPECT_EQ(nodes[0].due, 1);
   run(2);
   EXPECT_EQ(quiet(), (std::array<size_t, 3>{0, 0, 0}));
-  EXPECT_EQ(nodes[1].silence_when_woken, 0U);
+  EXPECT_EQ(nodes[1].silence_when_woken, 2U) << "since the last roster that listed the group";
 }
 
 TEST_F(QuietGroupsTest, FollowersOfASilentLeaderWakeBeforeTheirTimeoutAndCountTheSilence) {

@@ -86,7 +86,8 @@ std::vector<std::pair<NodeId, QuietGroups::Roster>> QuietGroups::rosters() {
 QuietGroups::Set QuietGroups::hear(NodeId from, const Roster& roster) {
   Peer& peer = peers_[from];
   peer.theirs = roster;
-  peer.heard_at = ticks_;
+  // The last sign of a leader that no longer lists its group was its roster before this one.
+  if ((quiet_ & peer.ours.follows & ~roster.leads).none()) peer.heard_at = ticks_;
   return roster.leads & ~quiet_;
 }
 
