@@ -48,7 +48,7 @@ class WriteBacklog {
 class WriteBacklogs {
  public:
   explicit WriteBacklogs(uint64_t limit_of_each) : limit_(limit_of_each) {}
-  // It lasts while a request has it. For a small body it is nobody's, and always has room.
+  // The user's backlog, which is freed with its last request. Small bodies get an unused one.
   std::shared_ptr<const WriteBacklog> of(uint64_t user, uint64_t size) const;
 
  private:
