@@ -10,11 +10,12 @@
 // policy that acknowledges before it syncs must sync the log first, on RocksDB's own flushes too
 // (EventListener::OnFlushBegin).
 //
-// kNonBlocking reads look at write buffers and caches (table_files.h). kNonBlocking writes go into the pending rows
-// (pending_rows.h) or the write buffer, or nowhere while RocksDB wants writers to wait. Index and
-// filter blocks are in the cache as well, so memory is both caches and 4.25 * write_buffer_bytes,
-// and more only by what a batch exceeds its buffer. What RocksDB flushes stays in the cache: what
-// could be read at once, still can.
+// kNonBlocking reads look at write buffers and caches (table_files.h).
+//
+// kNonBlocking writes go into the pending rows (pending_rows.h) or the write buffer, or nowhere
+// while RocksDB wants writers to wait. Index and filter blocks are in the cache as well, so memory
+// is both caches and 4.25 * write_buffer_bytes, and more only by what a batch exceeds its buffer.
+// What RocksDB flushes stays in the cache: what could be read at once, still can.
 //
 // After a failed flush or compaction every write and flush fails with the same error until the
 // store is opened again; reads go on.
