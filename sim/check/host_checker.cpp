@@ -67,10 +67,7 @@ void HostChecker::watch() {
   world_.at(world_.now() + kHostsPoll, [this] { watch(); });
   const placement::Registry& registry = cluster_.registry();
   if (registry.shards.empty()) return;
-  if (!has_seen_all_hosts_) {
-    factor_before_hosts_ = std::max(factor_before_hosts_, registry.factor);
-    schemes_before_hosts_.insert(registry.coding.scheme.name());
-  }
+  if (!has_seen_all_hosts_) factor_before_hosts_ = std::max(factor_before_hosts_, registry.factor);
   has_seen_all_hosts_ = has_seen_all_hosts_ || has_all_hosts(registry);
   // Founders name their hosts one by one, and until then a replica may move to a shared one.
   knows_hosts_ =
@@ -127,13 +124,6 @@ std::string HostChecker::crowded_slots(uint32_t shard) const {
   const auto bodies = ShardBodies::of(cluster_, shard);
   if (!bodies) return {};
   for (const shard::StripeSet& set : bodies->stripes.sets) {
-    // No placement helps a scheme that was accepted while each founder could still pass for a host
-    // of its own. Health names it (`host_shared`).
-    const size_t hosts = by_host(cluster_.registry().active()).size();
-    if (hosts * set.scheme.parity < set.slots.size() &&
-        schemes_before_hosts_.contains(set.scheme.name())) {
-      continue;
-    }
     std::map<uint32_t, size_t> slots;
     for (const shard::Slot& slot : set.slots) {
       const uint32_t host = host_of(slot.holder.node);
@@ -177,15 +167,6 @@ Cluster::Nodes HostChecker::expendable_host() const {
   const auto hosts = by_host(registry.active());
   if (hosts.size() < 3 || registry.factor < 3 || registry.active().size() < registry.nodes.size())
     return 0;
-  // No placement lets a scheme with too many fragments for the hosts survive the loss of each one.
-  for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
-    const auto bodies = ShardBodies::of(cluster_, shard);
-    const auto is_too_wide = [&](const shard::StripeSet& set) {
-      return set.scheme.data > 1 && hosts.size() * set.scheme.parity < set.slots.size() &&
-             schemes_before_hosts_.contains(set.scheme.name());
-    };
-    if (bodies && std::ranges::any_of(bodies->stripes.sets, is_too_wide)) return 0;
-  }
   return std::next(hosts.begin(), static_cast<ptrdiff_t>(plan_.seed % hosts.size()))->second;
 }
 

@@ -49,8 +49,7 @@ class HostChecker {
   bool has_seen_all_hosts_ = false;
   // The most copies that were asked for while each founder could still pass for a host of its own.
   uint32_t factor_before_hosts_ = 3;
-  std::set<std::string> schemes_before_hosts_;  // the same for erasure coding, by name
-  std::map<uint32_t, Seen> seen_;               // by shard
+  std::map<uint32_t, Seen> seen_;  // by shard
 };
 
 }  // namespace drumlin::sim

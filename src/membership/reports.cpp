@@ -83,6 +83,7 @@ NodeReport Reports::own() {
   }
   out.version = parts_.registry.get().version;
   out.boot_id = parts_.runtime.boot_id();
+  out.host = parts_.config.host;
   busy_ <<= 1;
   busy_[0] = parts_.replicas.waiting() > 0;
   out.busy = busy_.count() > 1;

@@ -1,6 +1,7 @@
 #include "membership/survey.h"
 
 #include <algorithm>
+#include <set>
 
 namespace drumlin::membership {
 
@@ -34,6 +35,25 @@ replica::CodingReport Survey::coding() const {
   for (const auto& [node, report] : nodes)
     out.add(report.coding);
   return out;
+}
+
+size_t Survey::certain_hosts(const placement::Registry& registry) const {
+  std::set<std::string> named;
+  size_t alone = 0;
+  size_t unknown = 0;
+  for (const NodeId id : registry.active()) {
+    const auto report = nodes.find(id);
+    const bool answered = report != nodes.end();
+    // An earlier release does not report its host.
+    const std::string& host =
+        answered && !report->second.host.empty() ? report->second.host : registry.nodes.at(id).host;
+    if (host.empty()) {
+      ++(answered ? alone : unknown);
+    } else {
+      named.insert(host);
+    }
+  }
+  return named.size() + alone + (named.empty() ? unknown : 0);
 }
 
 placement::Holdings Survey::holdings(const placement::Registry& registry) const {

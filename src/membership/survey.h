@@ -47,6 +47,7 @@ struct NodeReport {
   bool admitted = false;                // its disk has taken part
   bool just_admitted = false;           // only since its start
   std::map<uint32_t, uint64_t> fluctuations = {};  // as ShardLoad's, by shard; absent: 0
+  std::string host = {};  // its node.host, which the registry may not have yet
 
   placement::ShardLoad load_of(const Shard& shard) const {
     const Size size = sizes.contains(shard.number) ? sizes.at(shard.number) : Size{shard.bytes, 0};
@@ -60,12 +61,13 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    const bool has_later = !coding.refilling.empty() || !fluctuations.empty();
+    const bool has_later = !coding.refilling.empty() || !fluctuations.empty() || !host.empty();
     if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || has_later)) a(boot_id);
     if (a.more(!sizes.empty() || boot != 0 || has_later)) a(sizes);
     if (a.more(boot != 0 || has_later)) a(boot, admitted, just_admitted);
     if (a.more(has_later)) a(coding.refilling);
-    if (a.more(!fluctuations.empty())) a(fluctuations);
+    if (a.more(!fluctuations.empty() || !host.empty())) a(fluctuations);
+    if (a.more(!host.empty())) a(host);
   }
 };
 struct GetReport {
@@ -83,6 +85,9 @@ struct Survey {
   std::vector<std::pair<NodeId, const NodeReport::Shard*>> leaders(size_t shards) const;
   placement::Load load(size_t shards) const;
   replica::CodingReport coding() const;
+  // The number of active hosts that is certain, also while founders still record theirs. A silent
+  // node without a recorded host counts only if no node names one.
+  size_t certain_hosts(const placement::Registry& registry) const;
   placement::Holdings holdings(const placement::Registry& registry) const;
 };
 

@@ -94,6 +94,15 @@ Result<coding::Scheme> parse_scheme(const std::string& text) {
   return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
 }
 
+// In the registry, a founder counts as a host of its own until it has recorded its node.host.
+Status check_certain_hosts(size_t hosts, coding::Scheme scheme) {
+  if (hosts >= placement::nodes_needed(scheme)) return {};
+  return {Code::kFailedPrecondition,
+          fmt::format("{} needs {} active hosts to survive the loss of one, and the nodes that "
+                      "answer run on {}: start all nodes, or join more hosts first",
+                      scheme.name(), placement::nodes_needed(scheme), hosts)};
+}
+
 schema::Coding show_coding(const health::Monitor& monitor, const placement::Registry& cluster,
                            const membership::Survey& survey, schema::Strings cost = {}) {
   schema::Coding out = cluster_coding(cluster, survey);
@@ -120,8 +129,11 @@ Result<schema::Coding> CodingAdmin::on(const api::ChangeCoding& request) const {
   if (!turns_on && registry.get().version == 0) return on(api::GetCoding());
   if (turns_on && registry.get().coding.changes == 0)
     DRUMLIN_TRY(registry.check_upgraded(shard::kErasureCoding));
+  const membership::Survey survey = turns_on ? reports.survey() : membership::Survey();
   const auto edit = [&](placement::Registry& edited) -> Status {
+    const bool is_new = turns_on && *scheme != edited.coding.scheme;
     if (scheme) DRUMLIN_TRY(placement::set_coding(edited, *scheme));
+    if (is_new) DRUMLIN_TRY(check_certain_hosts(survey.certain_hosts(edited), *scheme));
     if (request.now) placement::hurry_coding(edited);
     return {};
   };
