@@ -43,7 +43,7 @@ struct Shared {
   Shared(Runtime& first, const Settings& settings, std::shared_ptr<identity::Shared> of_callers,
          audit::Log* audit_log = nullptr)
       : turns(settings.max_requests),
-        intake{{}, Md5Queue(first), WriteBacklogs(settings.body_bytes_per_user / 3)},
+        intake{{}, Md5Queue(first), WriteBacklogs(settings.body_bytes_per_user)},
         callers(std::move(of_callers)),
         audit(audit_log) {}
   SharedSemaphore turns;  // in use: the requests that are being served

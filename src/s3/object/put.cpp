@@ -46,13 +46,14 @@ struct Putting {
   Outcome<Result<store::Written>> whole() {
     const Instant deadline = context.deadline();
     const auto backlog = context.intake.backlogs.of(context.caller.user(), plan.size);
-    if (!backlog->await_room(context.runtime, plan.size, deadline).ok()) {
+    WriteBacklog::Entry entry(*backlog, plan.size);
+    if (!entry.await_room(context.runtime, deadline).ok()) {
       return from_store({Code::kExhausted, "too many large writes wait to be stored"});
     }
     DRUMLIN_S3_ASSIGN(const auto memory, acquire_body_bytes(context, plan.size, deadline));
     DRUMLIN_S3_ASSIGN(Body body, read_body(context, request, plan));
     describe(std::move(body.digests));
-    const WriteBacklog::Entry waiting(*backlog, plan.size);
+    entry.arrived();
     return context.ask(store::PutObject{request.target.bucket, request.target.key,
                                         std::move(attributes), std::move(body.blob), terms,
                                         encryption});
