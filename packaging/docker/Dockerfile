@@ -14,11 +14,11 @@ COPY tools/deps tools/toolchain tools/
 RUN tools/deps && tools/toolchain /opt/toolchain /usr/local/bin
 COPY . .
 # /data is copied apart, below: only --chown keeps its owner with every builder.
-RUN tools/image --root /image && mkdir /volume && rmdir /image/data
+RUN tools/image --root /image && mkdir /volumes && mv /image/data* /volumes/
 
 FROM scratch
 COPY --from=build /image/ /
-COPY --from=build --chown=10001:10001 --chmod=700 /volume/ /data/
+COPY --from=build --chown=10001:10001 /volumes/ /
 LABEL org.opencontainers.image.title="Drumlin" \
       org.opencontainers.image.description="strongly consistent, S3-compatible object store" \
       org.opencontainers.image.licenses="Apache-2.0"

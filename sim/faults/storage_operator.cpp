@@ -67,6 +67,7 @@ void StorageOperator::choose_coding(const Fault& fault) {
 void StorageOperator::try_coding(const Fault& fault, uint32_t node, uint64_t choice) {
   if (choice != choices_) return;
   const api::ChangeCoding request{fault.b == 0   ? "off"
+                                  : fault.b == 2 ? "2+2"
                                   : fault.b == 4 ? "4+2"
                                                  : "8+3",
                                   fault.c != 0};

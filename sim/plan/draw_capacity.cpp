@@ -120,7 +120,8 @@ class CapacityDrawer {
     // With rare comparisons, only the holders' own reports lead to repairs.
     plan_.fragment_check_ms = rng_.chance(1, 3) ? Plan().fragment_check_ms : log(3000, 15'000);
     plan_.coding_kib = rng_.chance(1, 3) ? log(128, 2048) : 0;
-    int64_t scheme = plan_.nodes >= 4 && rng_.chance(1, 3) ? 8 : 4;  // its data cells
+    int64_t scheme =
+        plan_.nodes >= 4 && rng_.chance(1, 3) ? scheme_for_four() : 4;  // its data cells
     uint32_t at = rng_.chance(2, 3) ? 0 : between(0, plan_.duration_ms / 2);
     add_coding(at, scheme);
     for (uint32_t changes = rng_.chance(1, 2) ? 0 : between(1, 3); changes > 0; --changes) {
@@ -138,8 +139,11 @@ class CapacityDrawer {
 
   int64_t other_scheme(int64_t data) {
     if (data != 0 && rng_.chance(1, plan_.nodes >= 4 ? 4 : 2)) return 0;
-    return plan_.nodes >= 4 && data != 8 ? 8 : 4;
+    return plan_.nodes >= 4 && data != scheme_for_four() ? scheme_for_four() : 4;
   }
+
+  // 2+2 and 8+3 need four nodes.
+  int64_t scheme_for_four() const { return plan_.seed % 2 == 0 ? 2 : 8; }
 
   // A join or a drain, late enough to move fragments. Only if the other faults allow it.
   void move_slots() {

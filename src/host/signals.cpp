@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 
 #include <atomic>
+#include <utility>
 
 #include "base/check.h"
 #include "host/error.h"
@@ -20,23 +21,27 @@ static_assert(std::atomic<int>::is_always_lock_free && std::atomic<bool>::is_alw
 constexpr eventfd_t kFirst = 1;
 constexpr eventfd_t kHangup = eventfd_t{1} << 32;
 
-void handle(int signal) {
+void handle(int signal, siginfo_t* info, void* /*context*/) {
   const int saved = errno;
-  if (seen.exchange(true)) ::_exit(128 + signal);
+  if (info->si_code != SI_QUEUE && seen.exchange(true)) ::_exit(128 + signal);
   (void)::eventfd_write(event_to_write.load(), kFirst);
   errno = saved;
 }
 
-void handle_hangup(int) {
+void handle_hangup(int /*signal*/, siginfo_t* /*info*/, void* /*context*/) {
   const int saved = errno;
   (void)::eventfd_write(event_to_write.load(), kHangup);
   errno = saved;
 }
 
-void set_handler(int signal, void (*handler)(int), struct sigaction& former) {
+// Without a handler, the signal is ignored.
+void set_handler(int signal, void (*handler)(int, siginfo_t*, void*), struct sigaction& former) {
   struct sigaction action {};
-  action.sa_handler = handler;
-  action.sa_flags = SA_RESTART;
+  action.sa_handler = SIG_IGN;
+  if (handler != nullptr) {
+    action.sa_sigaction = handler;
+    action.sa_flags = SA_RESTART | SA_SIGINFO;
+  }
   ::sigemptyset(&action.sa_mask);
   DRUMLIN_CHECK_EQ(::sigaction(signal, &action, &former), 0);
 }
@@ -65,7 +70,7 @@ Status Signals::install() {
   seen = false;
   set_handler(SIGINT, handle, former_interrupt_);
   set_handler(SIGTERM, handle, former_terminate_);
-  set_handler(SIGPIPE, SIG_IGN, former_pipe_);
+  set_handler(SIGPIPE, nullptr, former_pipe_);
   if (hangup_) set_handler(SIGHUP, handle_hangup, former_hangup_);
   return {};
 }
@@ -74,7 +79,7 @@ void Signals::ready(uint32_t) {
   eventfd_t count = 0;
   if (::eventfd_read(event_.get(), &count) != 0) return;
   if (count >= kHangup) hangup_();
-  if (count % kHangup != 0) first_();
+  if (count % kHangup != 0 && first_) std::exchange(first_, nullptr)();
 }
 
 }  // namespace drumlin::host

@@ -1,6 +1,7 @@
 // Signals: SIGINT, SIGTERM and, if it is wanted, SIGHUP as events of the reactor, SIGPIPE ignored, for
 // as long as it lives. The second SIGINT or SIGTERM ends the process at once with 128 + its number, from the handler: it
-// works also when the reactor is stuck.
+// works also when the reactor is stuck. One that is sent by sigqueue(3) does not count for that, so
+// a parent can forward a signal which the whole process group may have received too.
 #pragma once
 
 #include <signal.h>

@@ -1,5 +1,7 @@
 #include "membership/controller.h"
 
+#include "placement/changes.h"
+
 namespace drumlin::membership {
 namespace {
 
@@ -103,6 +105,11 @@ void Controller::round() {
   // A plan for a hundred nodes takes too long for the reactor.
   placement::Registry planned =
       parts_.runtime.offload([&] { return next_registry(basis, seen_, options); });
+  if (parts_.config.is_drive_of_machine()) {
+    const bool may_code =
+        planned.coding.changes == 0 && parts_.registry.check_upgraded(shard::kErasureCoding).ok();
+    placement::set_machine_defaults(planned, may_code);
+  }
   // Simulated disks rarely differ enough.
   for (auto& [id, node] : planned.nodes) {
     if (!seen_.weighs_slots || planned.coding.scheme.data < 2) break;

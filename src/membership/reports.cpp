@@ -89,6 +89,10 @@ NodeReport Reports::own() {
   out.busy = busy_.count() > 1;
   out.capacity = space.body_space().total_bytes;
   out.free = space.body_space().free_bytes;
+  if (space.copies_on_drives()) {
+    out.system_capacity = space.total_bytes();
+    out.system_free = space.free_bytes() - std::min(space.free_bytes(), space.reserve_bytes());
+  }
   out.full = space.short_for_bodies();
   out.coding = parts_.replicas.coding_report();
   if (parts_.drives != nullptr) {

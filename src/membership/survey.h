@@ -48,6 +48,9 @@ struct NodeReport {
   bool just_admitted = false;           // only since its start
   std::map<uint32_t, uint64_t> fluctuations = {};  // as ShardLoad's, by shard; absent: 0
   std::string host = {};  // its node.host, which the registry may not have yet
+  // Of its system drive, if `capacity` and `free` are those of its data drives. Otherwise 0.
+  uint64_t system_capacity = 0;
+  uint64_t system_free = 0;
 
   placement::ShardLoad load_of(const Shard& shard) const {
     const Size size = sizes.contains(shard.number) ? sizes.at(shard.number) : Size{shard.bytes, 0};
@@ -61,13 +64,14 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    const bool has_later = !coding.refilling.empty() || !fluctuations.empty() || !host.empty();
+    const bool has_newest = !host.empty() || system_capacity != 0;
+    const bool has_later = !coding.refilling.empty() || !fluctuations.empty() || has_newest;
     if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || has_later)) a(boot_id);
     if (a.more(!sizes.empty() || boot != 0 || has_later)) a(sizes);
     if (a.more(boot != 0 || has_later)) a(boot, admitted, just_admitted);
     if (a.more(has_later)) a(coding.refilling);
-    if (a.more(!fluctuations.empty() || !host.empty())) a(fluctuations);
-    if (a.more(!host.empty())) a(host);
+    if (a.more(!fluctuations.empty() || has_newest)) a(fluctuations);
+    if (a.more(has_newest)) a(host, system_capacity, system_free);
   }
 };
 struct GetReport {

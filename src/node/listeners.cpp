@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "node/merged_listener.h"
+
 namespace drumlin::node {
 namespace {
 
@@ -38,7 +40,15 @@ Result<Listeners> bind_to(const LocalNode& self, const std::string& address) {
     out.s3 = std::move(shared);
   }
   DRUMLIN_ASSIGN(out.api, listen("ports.api", config.api_port));
-  DRUMLIN_ASSIGN(out.peer, listen("ports.peer", config.peer_port));
+  if (!config.is_drive_of_machine()) {
+    DRUMLIN_ASSIGN(out.peer, listen("ports.peer", config.peer_port));
+    return out;
+  }
+  auto shared =
+      std::make_unique<SharedPort>(self.runtime, Endpoint{address, config.machine_api_port});
+  out.machine_api = shared.get();
+  out.api = std::make_unique<MergedListener>(self.runtime, std::move(out.api), std::move(shared));
+  DRUMLIN_ASSIGN(out.peer, self.runtime.network().listen(config.self().peer));
   return out;
 }
 

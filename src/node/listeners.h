@@ -12,7 +12,8 @@ struct Listeners {
   std::unique_ptr<Listener> s3;
   std::unique_ptr<Listener> api;
   std::unique_ptr<Listener> peer;
-  SharedPort* shared_s3 = nullptr;  // `s3`, with ports.shared
+  SharedPort* shared_s3 = nullptr;    // `s3`, with ports.shared
+  SharedPort* machine_api = nullptr;  // a part of `api`, if Config::is_drive_of_machine()
 };
 
 // Resolves node.listen, and binds all ports to one of its addresses. Yields.

@@ -368,14 +368,13 @@ void Node::Parts::start() {
   site->start();
   build(gauges, hooks.version, *data, *registry, *services, *replicas, *router, peers, *peer_server,
         *monitor, [this] { return fronts->s3_requests(); });
+  ports.emplace(listeners, hooks.machine);
+  if (hooks.machine != nullptr)
+    runtime.spawn("shared ports", [this] { ports->follow_launcher(runtime, failed); });
   runtime.spawn("health", [this] {
     monitor->run(failed, [this] {
       recent_events->look();
-      if (!listeners.shared_s3) return;
-      // All nodes of a fenced site are not ready, and its operator still needs to read there.
-      health::Conditions conditions = monitor->conditions();
-      std::erase_if(conditions, [](const auto& each) { return each.id == "site_fenced"; });
-      listeners.shared_s3->set_open(health::why_not_ready(conditions).empty());
+      if (ports->has_ports()) ports->update(monitor->conditions());
     });
   });
   runtime.spawn("open roles", [this] { monitor->watch_roles(failed); });
@@ -387,28 +386,31 @@ void Node::Parts::start() {
     failed.cancel();
   }
   const Costs costs{self, *registry, *reports, *services, *replicas, *router};
-  admin = std::make_unique<Admin>(Admin{*status,
-                                        *doctor,
-                                        *gauges,
-                                        *history,
-                                        *recent_events,
-                                        *details,
-                                        *shard_logs,
-                                        {self, *updater, *reports, *replicas, *monitor, costs},
-                                        {self, *updater, *reports, *monitor, costs},
-                                        {self, *data, *replicas, *reports, *monitor, costs},
-                                        {self, *data, *replicas, *completeness},
-                                        {*registry, *reports, *replacement, *recovery},
-                                        {config, *remotes, audit.get()},
-                                        *slow_requests,
-                                        {*site}});
+  admin = std::make_unique<Admin>(
+      Admin{*status,
+            *doctor,
+            *gauges,
+            *history,
+            *recent_events,
+            *details,
+            *shard_logs,
+            {self, *updater, *reports, *replicas, *monitor, costs, hooks.machine},
+            {self, *updater, *reports, *monitor, costs},
+            {self, *data, *replicas, *reports, *monitor, costs},
+            {self, *data, *replicas, *completeness},
+            {*registry, *reports, *replacement, *recovery, hooks.machine},
+            {config, *remotes, audit.get()},
+            *slow_requests,
+            {*site}});
   build(fronts, hooks, listeners, configured, *router, *admin, audit.get(), rotation->root_keys(),
         data->kv->durable(), *tracer);
   fronts->start();
+  const Endpoint peer_address =
+      config.is_drive_of_machine() ? config.self().peer : Endpoint{config.listen, config.peer_port};
   observer.log.info("node", "serving",
                     {{"s3", Endpoint{config.listen, config.s3_port}.to_string()},
                      {"api", Endpoint{config.listen, config.api_port}.to_string()},
-                     {"peer", Endpoint{config.listen, config.peer_port}.to_string()},
+                     {"peer", peer_address.to_string()},
                      {"console", fmt::format("{}://{}/console/", configured.tls ? "https" : "http",
                                              Endpoint{config.listen, config.api_port}.to_string())},
                      {"tls", configured.tls != nullptr},

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "membership/local_node.h"
 #include "node/config/config.h"
+#include "node/machine.h"
 #include "observe/observer.h"
 #include "replica/observer.h"
 #include "router/observer.h"
@@ -48,6 +49,7 @@ struct Hooks {
   // Called at each start once the disk has the node's identity, with the configuration in effect: a
   // node that has joined gets id, secret and keys from its cluster. May yield, and be empty.
   std::function<Status(const Config&)> identified;
+  Machine* machine = nullptr;                    // if Config::is_drive_of_machine()
   observe::TraceSink* trace = nullptr;           // simulation only
   replica::ReplicaObserver* replicas = nullptr;  // simulation only
   router::RouterObserver* router = nullptr;      // simulation only

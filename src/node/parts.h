@@ -15,6 +15,7 @@
 #include "node/frontends.h"
 #include "node/health/unreadable_objects.h"
 #include "node/peer_set.h"
+#include "node/port_keeper.h"
 #include "node/secrets/rotation.h"
 #include "remote/remotes.h"
 #include "router/router.h"
@@ -44,6 +45,7 @@ struct Node::Parts {
 
   ConfiguredFiles configured;
   Listeners listeners;
+  std::optional<PortKeeper> ports;
   std::unique_ptr<membership::LocalRegistry> registry;
   std::unique_ptr<DataDirectory> data;
 

@@ -14,6 +14,9 @@ constexpr size_t kMaxTokens = 128;
 // The superblock must hold the registry, also while all shards move.
 constexpr size_t kMaxBytesOfNodes = 12 << 10;
 
+constexpr coding::Scheme kTwoPlusTwo = kOfferedSchemes[0];
+constexpr coding::Scheme kFourPlusTwo = kOfferedSchemes[1];
+
 Status refusal(std::string message) {
   return {Code::kFailedPrecondition, std::move(message)};
 }
@@ -213,9 +216,8 @@ Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to) 
 }
 
 Status set_coding(Registry& registry, coding::Scheme scheme) {
-  constexpr std::array<coding::Scheme, 3> kOffered = {{{0, 0}, {4, 2}, {8, 3}}};
-  if (std::ranges::count(kOffered, scheme) == 0)
-    return {Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off"};
+  if (scheme != coding::Scheme() && std::ranges::count(kOfferedSchemes, scheme) == 0)
+    return {Code::kInvalidArgument, "the scheme must be 2+2, 4+2, 8+3 or off"};
   if (scheme == registry.coding.scheme) return {};
   const size_t nodes = registry.active_hosts();
   if (scheme.data != 0 && nodes < nodes_needed(scheme)) {
@@ -224,10 +226,25 @@ Status set_coding(Registry& registry, coding::Scheme scheme) {
         "join more {} first",
         scheme.name(), nodes_needed(scheme), registry.hosts_word(), nodes, registry.hosts_word()));
   }
+  if (scheme == kTwoPlusTwo && nodes < scheme.slots()) {
+    return refusal(fmt::format(
+        "2+2 needs 4 active {}, and the cluster has {}: on fewer it survives no more than 4+2, "
+        "and costs more",
+        registry.hosts_word(), nodes));
+  }
   registry.allow_moves();
   registry.coding.scheme = scheme;
   ++registry.coding.changes;
   return {};
+}
+
+void set_machine_defaults(Registry& registry, bool may_code) {
+  // Without balancing, a drive that is replaced after its shards have moved would stay empty.
+  if (registry.balance != Registry::Balance::kOff) registry.balance = Registry::Balance::kOn;
+  const size_t drives = registry.nodes.size();
+  if (!may_code || registry.coding.changes != 0 || drives < kTwoPlusTwo.slots()) return;
+  // Each fragment gets a drive of its own, so a rebuild survives a bad sector.
+  set_coding(registry, drives < kFourPlusTwo.slots() ? kTwoPlusTwo : kFourPlusTwo).ignore();
 }
 
 void hurry_coding(Registry& registry) {

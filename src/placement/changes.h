@@ -39,8 +39,13 @@ Status drain(Registry& registry, NodeId node);
 Status resume(Registry& registry, NodeId node);
 Status set_factor(Registry& registry, uint64_t factor);
 Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to);
+
+inline constexpr std::array<coding::Scheme, 3> kOfferedSchemes = {{{2, 2}, {4, 2}, {8, 3}}};
 // A scheme without data cells turns erasure coding off.
 Status set_coding(Registry& registry, coding::Scheme scheme);
+// For the nodes on the drives of one machine: turns balancing and coding on, unless an operator has
+// chosen. `may_code`: all nodes serve the feature level for that.
+void set_machine_defaults(Registry& registry, bool may_code);
 // Has the bodies that exist now converted without waiting for their age.
 void hurry_coding(Registry& registry);
 // Turning it on also releases the shards that move_replica() has pinned.

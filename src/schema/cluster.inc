@@ -15,8 +15,13 @@ ANSWER(ClusterNode, "",
   OPTIONAL(std::string, removal_waits, "Why a draining node cannot be removed yet.")
   MEMBER(size_t, leaders)
   MEMBER(uint64_t, bytes)
-  OPTIONAL(std::optional<uint64_t>, free_bytes)
-  OPTIONAL(std::optional<uint64_t>, total_bytes))
+  OPTIONAL(std::optional<uint64_t>, free_bytes, "For large bodies, without the reserves.")
+  OPTIONAL(std::optional<uint64_t>, total_bytes)
+  OPTIONAL(std::optional<uint64_t>, system_free_bytes,
+           "For metadata and small bodies, if the large ones are on data drives.")
+  OPTIONAL(std::optional<uint64_t>, system_total_bytes)
+  OPTIONAL(std::string, drive, "Its directory, if the server was started on several.")
+  OPTIONAL(std::string, drive_problem, "Why no node runs on that drive, and what to do."))
 
 ANSWER(ClusterShard, "",
   MEMBER(size_t, shard)

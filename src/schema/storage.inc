@@ -21,7 +21,7 @@ ANSWER(DriveList, "",
   MEMBER(Strings, warnings))
 
 ANSWER(Coding, "Only /v1/coding has `active_nodes` and the members after it.",
-  MEMBER(std::string, scheme, "4+2, 8+3 or off.")
+  MEMBER(std::string, scheme, "2+2, 4+2, 8+3 or off.")
   MEMBER(size_t, copies, "Of all that is not coded.")
   MEMBER(uint64_t, object_bytes,
     "In a node's status: of the large bodies in the shards that it leads.")
@@ -118,4 +118,5 @@ ANSWER(Replacement, "",
   MEMBER(size_t, no_copy)
   ADDED(size_t, restarted, "Shards without a majority that go on on the other nodes.")
   ADDED(size_t, unreadable_bodies, "Coded bodies with too few fragments without these nodes.")
-  ADDED(std::string, loss, "What is given up, in lines for people."))
+  ADDED(std::string, loss, "What is given up, in lines for people.")
+  OPTIONAL(Strings, drives, "The directories of these nodes, if the server was started on several."))

@@ -1,5 +1,7 @@
 #include "server/daemon.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <optional>
@@ -35,6 +37,7 @@ constexpr size_t kPeerFiles = 768;       // beyond kOtherFiles: six connections 
 // Peers and partial files each get up to an eighth of what clients could have beyond this number.
 constexpr size_t kUnsharedFiles = 512;
 constexpr size_t kShareOfFiles = 8;
+constexpr Duration kOwnNameTimeout = 20s;
 
 // One for each core. Nodes with loopback addresses share the cores of this machine.
 size_t usual_reactors(const node::Config& config) {
@@ -122,11 +125,7 @@ Status check_drives_mounted(const Settings& settings) {
 
 // Lowers the limits in `config` to those of this process, and checks the mounts. Writes nothing.
 Status fit_to_machine(const Settings& settings, node::Config& config) {
-  DRUMLIN_TRY(fit_into(host::open_files_limit(), config));
-  const std::string memory = fit_into_memory(host::memory_limit().value_or(UINT64_MAX), config);
-  if (!memory.empty()) std::fprintf(stderr, "drumlin: %s\n", memory.c_str());
-  if (!settings.given.contains("storage.kv_cache_bytes"))
-    grow_kv_cache(host::usable_memory().value_or(0) / config.host_nodes, config);
+  DRUMLIN_TRY(fit_to_process(settings, config));
   DRUMLIN_TRY(check_mounted(settings.data_dir));
   return check_drives_mounted(settings);
 }
@@ -144,6 +143,26 @@ Status explain(const Status& ended) {
               "; choose three others with --port N (N, N+1 and N+2), or end what uses it"};
 }
 
+// A shared port would let a second server listen beside the first, so this listens exclusively.
+Status check_free(Runtime& runtime, const node::Config& config, const std::vector<uint16_t>& ports,
+                  Cancellation& stop) {
+  const auto addresses =
+      runtime.network().resolve(config.listen, after(runtime.clock(), kOwnNameTimeout), &stop);
+  if (!addresses.ok()) return addresses.status().with_context("node.listen");
+  for (const std::string& address : *addresses) {
+    for (const uint16_t port : ports) {
+      const auto listener = runtime.network().listen({address, port});
+      if (!listener.is(Code::kAlreadyExists)) continue;
+      return {
+          Code::kAlreadyExists,
+          fmt::format("port {} on {} is in use: end what uses it, or choose others with --port "
+                      "N. {} drives take N and the next {}",
+                      port, config.listen, config.members.size(), (2 * config.members.size()) + 1)};
+    }
+  }
+  return {};
+}
+
 void say(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
@@ -151,7 +170,9 @@ void say(const std::string& text) {
 
 // Of a local node: the log is for people only if they look for it, so a terminal gets its warnings alone.
 Result<host::NodeLog> open_log(const Settings& settings) {
-  if (settings.local_dir.empty() || !host::stderr_is_terminal()) return host::open_node_log("");
+  if (!host::stderr_is_terminal()) return host::open_node_log("");
+  if (settings.config.is_drive_of_machine()) return host::open_node_log(settings.data_dir + ".log");
+  if (settings.local_dir.empty()) return host::open_node_log("");
   const std::string path = host::absolute_path(local_data_dir(settings)) + ".log";
   say("Log    " + path + "\n");
   return host::open_node_log(path);
@@ -186,9 +207,23 @@ void welcome(Runtime& runtime, const Settings& settings, bool first) {
 
 }  // namespace
 
-int check_daemon(const Settings& settings) {
-  node::Config config = settings.config;
-  if (const Status fits = fit_to_machine(settings, config); !fits.ok()) return complain(fits);
+Status fit_to_process(const Settings& settings, node::Config& config) {
+  DRUMLIN_TRY(fit_into(host::open_files_limit(), config));
+  // The nodes on the drives of a machine share one limit, and together would exceed many machines.
+  const uint64_t limit = config.is_drive_of_machine()
+                             ? host::usable_memory().value_or(UINT64_MAX) / config.members.size()
+                             : host::memory_limit().value_or(UINT64_MAX);
+  const std::string memory = fit_into_memory(limit, config);
+  if (!memory.empty()) {
+    fmt::print(stderr, "drumlin: {}{}\n", config.is_drive_of_machine() ? "for each drive: " : "",
+               memory);
+  }
+  if (!settings.given.contains("storage.kv_cache_bytes"))
+    grow_kv_cache(host::usable_memory().value_or(0) / config.host_nodes, config);
+  return {};
+}
+
+int check_files_and_ports(const node::Config& config, const std::vector<uint16_t>& ports) {
   auto created = host::Host::create({});  // without the data directory, which a node may be using
   if (!created.ok()) return complain(created.status());
   node::Hooks hooks;
@@ -196,29 +231,36 @@ int check_daemon(const Settings& settings) {
   hooks.log = [sink = host::stderr_log_sink()](observe::Level level, std::string_view line) {
     if (level >= observe::Level::kWarn) sink(level, line);
   };
-  return (*created)->run([&](Runtime& runtime, Cancellation&) {
-    const Status read = node::Node(runtime, config, hooks).check_files();
-    if (!read.ok()) return complain(read);
-    say("The configuration is valid. Not checked: addresses, ports, and whether it matches the "
-        "data.\n");
-    return 0;
+  return (*created)->run([&](Runtime& runtime, Cancellation& stop) {
+    Status checked = node::Node(runtime, config, hooks).check_files();
+    if (checked.ok() && !ports.empty()) checked = check_free(runtime, config, ports, stop);
+    return checked.ok() ? 0 : complain(checked);
   });
 }
 
-int run_daemon(const Settings& settings) {
-  const bool local = !settings.local_dir.empty();
+int check_daemon(const Settings& settings) {
   node::Config config = settings.config;
   if (const Status fits = fit_to_machine(settings, config); !fits.ok()) return complain(fits);
-  if (local && !config.joins) {
-    const Status kept = make_local_keys(settings);
-    if (!kept.ok()) return complain(kept);
-  }
+  if (const int failed = check_files_and_ports(config, {}); failed != 0) return failed;
+  say(kValidConfiguration);
+  return 0;
+}
+
+int run_daemon(const Settings& settings) {
+  node::Config config = settings.config;
+  Status ended = fit_to_machine(settings, config);
+  if (ended.ok() && !settings.local_dir.empty() && !config.joins) ended = make_local_keys(settings);
+  if (ended.ok()) ended = run_node(settings, config, nullptr);
+  return ended.ok() ? 0 : complain(ended);
+}
+
+Status run_node(const Settings& settings, const node::Config& config, node::Machine* machine) {
+  const bool local = !settings.local_dir.empty();
   host::Host::Options options;
   options.data_dir = settings.data_dir;
   options.note = note_for_clients(settings);
   options.reactors = settings.reactors != 0 ? settings.reactors : usual_reactors(config);
-  auto created = host::Host::create(options);
-  if (!created.ok()) return complain(created.status());
+  DRUMLIN_ASSIGN(const auto process, host::Host::create(options));
   if (local) {  // at once: to read a long log takes a while
     say(std::string("Drumlin ") + kVersion +
         (config.joins ? ", data in " : ", one node, data in ") +
@@ -227,15 +269,16 @@ int run_daemon(const Settings& settings) {
   // Nobody has seen the keys before the first start that went well.
   const bool first = local && !host::is_file(settings.data_dir + "/superblock");
   node::Hooks hooks;
-  auto opened = open_log(settings);
-  if (!opened.ok()) return complain(opened.status());
-  hooks.log = std::move(opened->sink);
-  hooks.dropped_log_lines = std::move(opened->dropped_lines);
+  DRUMLIN_ASSIGN(host::NodeLog log_file, open_log(settings));
+  hooks.log = std::move(log_file.sink);
+  hooks.dropped_log_lines = std::move(log_file.dropped_lines);
   hooks.version = kVersion;
   hooks.read_file = host::read_configured_file;
   hooks.open_file = host::open_file;
   hooks.process_usage = host::process_usage;
+  hooks.machine = machine;
   node::Node* running = nullptr;
+  Status ended;
   const auto main = [&](Runtime& runtime, Cancellation& stop) {
     Settings identified = settings;
     hooks.identified = [&](const node::Config& now) { return identify(runtime, now, identified); };
@@ -251,13 +294,14 @@ int run_daemon(const Settings& settings) {
       renewals.emplace(std::vector{config.tls_certificate, config.tls_key});
     node::Node node(runtime, config, hooks);
     running = &node;
-    const Status ended = node.run(stop);
+    ended = node.run(stop);
     running = nullptr;
-    return ended.ok() ? 0 : complain(local ? explain(ended) : ended);
+    return 0;
   };
-  return (*created)->run(main, [&] {
+  process->run(main, [&] {
     if (running != nullptr) running->reload();
   });
+  return local ? explain(ended) : ended;
 }
 
 }  // namespace drumlin::server

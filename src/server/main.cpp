@@ -14,6 +14,7 @@
 #include "server/config/settings_page.h"
 #include "server/config/suggestions.h"
 #include "server/daemon.h"
+#include "server/launcher/launcher.h"
 #include "server/offline/commands.h"
 #include "server/version.h"
 
@@ -31,12 +32,24 @@ int list_settings(const Sources& sources) {
   return 0;
 }
 
+int run_server(const Settings& settings, bool only_check) {
+  if (settings.config.is_drive_of_machine()) {
+    return report_settings_error(bad_input(settings.data_dir + " belongs to one of " +
+                                           std::to_string(settings.config.members.size()) +
+                                           " drives that serve together: name them all"));
+  }
+  if (!settings.directories.empty())
+    return only_check ? check_launcher(settings) : run_launcher(settings);
+  return only_check ? check_daemon(settings) : run_daemon(settings);
+}
+
 void add_server(CLI::App& app, Arguments& args) {
   CLI::App* const server = app.add_subcommand("server", "run one node until SIGINT or SIGTERM");
   add_sources(*server, args.sources);
   server
       ->add_option("DIR", args.sources.directories,
-                   "same as --data; without a configuration or keys, the node creates both there")
+                   "same as --data; without a configuration or keys, the node creates both there. "
+                   "With 3 to 16, such as /d{1...4}, the server survives the loss of any one")
       ->type_name("");
   server
       ->add_option("--join", args.sources.join,
@@ -46,6 +59,8 @@ void add_server(CLI::App& app, Arguments& args) {
       ->add_option("--token", args.sources.token,
                    "the token for --join, from `drumlin admin token`")
       ->type_name("TOKEN");
+  server->add_flag("--beside-minio", args.sources.beside_minio,
+                   "allow a first start on several directories that hold MinIO's data");
   server->add_flag("--quiet", args.sources.quiet, "do not print addresses, keys and examples");
   for (const drumlin::minio::Flag& flag : drumlin::minio::flags()) {
     const std::string name(flag.name);
@@ -64,7 +79,8 @@ void add_server(CLI::App& app, Arguments& args) {
   server->callback([&args, list, check] {
     args.run = [&args, list, check] {
       if (*list) return list_settings(args.sources);
-      return run_with_settings(args, *check ? check_daemon : run_daemon, Role::kNode);
+      const auto run = [check](const Settings& s) { return run_server(s, check->count() > 0); };
+      return run_with_settings(args, run, Role::kNode);
     };
   });
   server->add_flag_callback(

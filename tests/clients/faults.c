@@ -2,6 +2,7 @@
 
    failing-sync  a text; syncs of files whose path contains it fail with EIO
    slow-sync     the same, but they take a second
+   disk-sync     the same, but a quarter of a second
    frozen        the same, but all changes of such files wait until this file is removed
    no-connect    outgoing connections are refused
    fstab, mounts replace the tables of the system
@@ -55,6 +56,7 @@ WAITS_FOR_THAW(int, unlinkat, (int file, const char *name, int flags), file, nam
 static int sync_by(long call, int file) {
   wait_for_thaw(file);
   if (applies("slow-sync", file)) sleep(1);
+  if (applies("disk-sync", file)) usleep(250000);
   if (!applies("failing-sync", file)) return (int)syscall(call, file);
   errno = EIO;
   return -1;

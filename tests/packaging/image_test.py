@@ -70,6 +70,21 @@ class Image(unittest.TestCase):
         machine.read_objects(self, s3)
         self.assertEqual(node.stop(), 0)
 
+    def test_four_drives_as_in_compose(self) -> None:
+        container = Container(self)
+        container.machine.at("/tmp").chmod(0o555)
+        base = machine.cluster.free_port()
+        server = container.start("server", "/data{1...4}", "--listen", "0.0.0.0", environment=ports(base))
+        server.wait_ready(f"http://127.0.0.1:{base + 1}")
+        machine.wait_until("the server shows its keys", lambda: "secret key" in server.text())
+        keys = dict(re.findall(r"^\s*(?:Keys +)?(access key|secret key) +(\S+)$", server.text(), re.MULTILINE))
+        s3 = machine.s3_client(f"http://127.0.0.1:{base}", keys["access key"], keys["secret key"])
+        machine.write_objects(s3)
+        machine.read_objects(self, s3)
+        health = container.start("admin", "ready", "--data", "/data{1...4}", environment=ports(base))
+        self.assertEqual(health.child.wait(30), 0, health.text())
+        self.assertEqual(server.stop(), 0)
+
     def test_volume_of_kubernetes(self) -> None:
         """A volume that belongs to root, with the pod's group, and has a lost+found."""
         container = Container(self)

@@ -1,4 +1,4 @@
-"""Starts MinIO and SeaweedFS for `tools/bench peers`: one node each, on loopback, without telemetry."""
+"""Starts the servers of `tools/bench peers` that are no tools/cluster.py, on loopback, without telemetry."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable, Iterator
 
 import cluster
-from bench_peer import Peer, PeerError
+from bench_peer import Peer, PeerError, listeners
 
 READY_S = 120
 SEAWEEDFS_PORTS = ("s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc",
@@ -76,7 +76,7 @@ def serving(command: list[str], variables: dict[str, str], data: str, ready: Cal
 
 
 @contextlib.contextmanager
-def minio(program: str, port: int, data: str, tls: bool) -> Iterator[Peer]:
+def minio(program: str, port: int, data: str, tls: bool, directories: int = 1) -> Iterator[Peer]:
     check_free(range(port, port + 1))
     keys = new_keys()
     certificate = os.path.join(data, "public.crt") if tls else None
@@ -86,9 +86,27 @@ def minio(program: str, port: int, data: str, tls: bool) -> Iterator[Peer]:
                  "MINIO_KMS_SECRET_KEY": "bench:" + base64.b64encode(secrets.token_bytes(32)).decode(),
                  "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off", "MINIO_BROWSER": "off"}
     endpoint = f"{cluster.HOST}:{port}"
-    command = [program, "server", "--quiet", "--address", endpoint, "--certs-dir", data, os.path.join(data, "drive")]
+    if directories > 1:
+        variables["MINIO_CI_CD"] = "on"  # it would refuse several directories on the root file system
+    command = [program, "server", "--quiet", "--address", endpoint, "--certs-dir", data,
+               os.path.join(data, "drive" if directories == 1 else f"drive{{1...{directories}}}")]
     with serving(command, variables, data, lambda: answers(port, "/minio/health/cluster", certificate)) as pid:
         yield Peer(endpoint, keys, [pid], tls)
+
+
+@contextlib.contextmanager
+def drumlin_on_drives(command: list[str], port: int, data: str, tls: bool, directories: int) -> Iterator[Peer]:
+    """`command` is `drumlin server` with its settings."""
+    keys = new_keys()
+    certificate = os.path.join(data, "public.crt") if tls else None
+    if certificate:
+        cluster.make_certificate(certificate, os.path.join(data, "private.key"))
+        command = [*command, "--certs-dir", data]
+    variables = {"DRUMLIN_AUTH_ACCESS_KEY": keys["access_key"], "DRUMLIN_AUTH_SECRET_KEY": keys["secret_key"]}
+    command = [*command, "--quiet", "--port", str(port), os.path.join(data, f"drive{{1...{directories}}}")]
+    with serving(command, variables, data, lambda: len(listeners(port)) == directories
+                 and answers(port + 1, "/health/ready", certificate)):
+        yield Peer(f"{cluster.HOST}:{port}", keys, listeners(port), tls)
 
 
 @contextlib.contextmanager

@@ -226,7 +226,7 @@ const FAULTS = {
   firewall: (a, b) => [[a], b, `node ${a} cannot connect to the others`],
   add_drive: (a, b) => [[a], 0, `an operator adds drive ${b} to node ${a}`],
   remove_drive: (a, b) => [[a], 0, `an operator removes drive ${b} of node ${a}`],
-  coding: (a, b) => [[], 0, `an operator sets the coding to ${{0: "off", 4: "4+2", 8: "8+3"}[b]}`],
+  coding: (a, b) => [[], 0, `an operator sets the coding to ${{0: "off", 2: "2+2", 4: "4+2", 8: "8+3"}[b]}`],
 };
 
 function nodesWords(nodes) {

@@ -100,7 +100,7 @@ Result<Response> change_coding(const AdminCall& call) {
   std::optional<std::string> scheme = call.parameter("scheme");
   const auto now = call.flag("now");
   if (!now || (scheme ? scheme->empty() : !*now))
-    return call.bad_request("wanted: ?scheme=4+2, 8+3 or off; ?now; or both");
+    return call.bad_request("wanted: ?scheme=2+2, 4+2, 8+3 or off; ?now; or both");
   // In a query, a "+" that was not encoded is a space.
   if (scheme) std::ranges::replace(*scheme, ' ', '+');
   return change_or_estimate(call, ChangeCoding{scheme.value_or(""), *now});

@@ -143,7 +143,7 @@ struct GetCoding {
 };
 struct ChangeCoding {
   using Answer = schema::Coding;
-  std::string scheme;  // "4+2", "8+3" or "off"; empty: it stays
+  std::string scheme;  // "2+2", "4+2", "8+3" or "off"; empty: it stays
   bool now = false;    // converts the present bodies without waiting for their age
   bool dry_run = false;
 };

@@ -20,7 +20,7 @@ int run_admin_recover(const Settings& settings, const std::vector<uint32_t>& sha
 
 // `drumlin admin replace NODE...`: waits until every shard has all its copies. The same.
 struct ReplaceFlags {
-  std::vector<uint64_t> nodes;
+  std::vector<std::string> nodes;  // ids, or paths of drives
   bool accept_loss = false;
   bool dry_run = false;
 };

@@ -44,13 +44,25 @@ std::string removal_waits(const schema::Cluster& cluster) {
 }
 
 void print_nodes(const schema::Cluster& cluster) {
-  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}  {:<21} {}\n";
-  fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free", "peer",
-             "zone");
+  constexpr std::string_view kRow = "{:>4}  {:<14} {:>8} {:>7} {:>5} {:>10} {:>10}{}  {:<21} {}\n";
+  const auto any = [&](const auto& has) { return std::ranges::any_of(cluster.nodes, has); };
+  const bool has_system = any([](const auto& node) { return node.system_free_bytes.has_value(); });
+  const bool has_drives = any([](const auto& node) { return !node.drive.empty(); });
+  const auto system_column = [&](const std::string& text) {
+    return has_system ? fmt::format(" {:>11}", text) : "";
+  };
+  const auto bytes = [](std::optional<uint64_t> n) { return n ? format_bytes(*n) : "-"; };
+  fmt::print(kRow, "node", "state", "replicas", "leaders", "slots", "objects", "free",
+             system_column("system free"), "peer", has_drives ? "drive" : "zone");
   for (const schema::ClusterNode& node : cluster.nodes) {
     fmt::print(kRow, node.id, node.state + (node.up ? "" : ", down"), node.replicas, node.leaders,
-               node.slots, format_bytes(node.bytes),
-               node.free_bytes ? format_bytes(*node.free_bytes) : "-", node.peer, node.zone);
+               node.slots, format_bytes(node.bytes), bytes(node.free_bytes),
+               system_column(bytes(node.system_free_bytes)), node.peer,
+               has_drives ? node.drive : node.zone);
+  }
+  if (has_system) fmt::print("Metadata and small objects can use only the system drives.\n");
+  for (const schema::ClusterNode& node : cluster.nodes) {
+    if (!node.drive_problem.empty()) fmt::print("Node {}: {}.\n", node.id, node.drive_problem);
   }
   std::map<std::string, std::vector<uint64_t>> hosts;
   for (const schema::ClusterNode& node : cluster.nodes) {

@@ -2,17 +2,22 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 
+#include "base/text/text.h"
 #include "cli/admin/admin.h"
 #include "cli/api_call.h"
 #include "node/health/condition.h"
+#include "observe/log.h"
+#include "server/config/directories.h"
 
 namespace drumlin::cli {
 namespace {
 
 constexpr Duration kLookAtCopies = 500ms;
 constexpr Duration kRecoveryTime = 10min;
+constexpr Duration kNewDriveTime = 1min;
 
 // Restarting hundreds of shards takes longer than other requests.
 Settings with_long_timeout(Settings settings) {
@@ -63,9 +68,11 @@ int follow(Runtime& runtime, const Settings& settings) {
 void print_cost(const schema::Replacement& answer, const std::string& names, bool dry_run) {
   const uint64_t one_copy = answer.one_copy;
   fmt::print(
-      "The old disk of node {} {}. It had copies of {}; of these {} one good copy left, and {} "
+      "The old {} {}. It had copies of {}; of these {} one good copy left, and {} "
       "none.\n",
-      names, dry_run ? "would be refused for good" : "is refused from now on",
+      answer.drives.empty() ? "disk of node " + names
+                            : fmt::format("drive at {}", fmt::join(answer.drives, " and ")),
+      dry_run ? "would be refused for good" : "is refused from now on",
       node::health::counted(answer.shards, "shard", "shards"),
       node::health::counted(one_copy, "has", "have"), answer.no_copy);
   if (const std::string_view loss = answer.loss; !loss.empty())
@@ -79,19 +86,83 @@ void print_cost(const schema::Replacement& answer, const std::string& names, boo
   }
 }
 
+Result<uint64_t> node_at_path(const schema::Cluster& cluster, const std::string& word) {
+  const std::string path = observe::json_safe(server::plain_path(word));
+  std::vector<std::string> paths;
+  for (const schema::ClusterNode& node : cluster.nodes) {
+    if (node.drive == path) return node.id;
+    if (!node.drive.empty()) paths.push_back(node.drive);
+  }
+  if (paths.empty()) {
+    return bad_input(fmt::format(
+        "\"{}\" is no node's id: only a server on several directories takes paths", word));
+  }
+  return bad_input(fmt::format(
+      "{} stands for none of the server's drives, which are {}; `drumlin admin doctor` says more",
+      path, fmt::join(paths, " ")));
+}
+
+Result<std::vector<uint64_t>> nodes_named(Runtime& runtime, const Settings& settings,
+                                          const std::vector<std::string>& words) {
+  std::vector<uint64_t> out;
+  for (const std::string& word : words) {
+    std::optional<uint64_t> id = parse_unsigned(word);
+    if (!id) {
+      DRUMLIN_ASSIGN(const schema::Cluster cluster,
+                     ask_node(runtime, settings, "GET", "/v1/cluster"));
+      DRUMLIN_ASSIGN(id, node_at_path(cluster, word));
+    }
+    out.push_back(*id);
+  }
+  return out;
+}
+
+// The launcher starts the new nodes, so the operator must hear if it cannot.
+Status await_new_drives(Runtime& runtime, const Settings& settings,
+                        const std::vector<uint64_t>& nodes) {
+  const Instant limit = after(runtime.clock(), kNewDriveTime);
+  for (;;) {
+    DRUMLIN_ASSIGN(const schema::Cluster cluster,
+                   ask_node(runtime, settings, "GET", "/v1/cluster"));
+    const auto absent = std::ranges::find_if(cluster.nodes, [&](const schema::ClusterNode& node) {
+      return !node.up && std::ranges::contains(nodes, node.id);
+    });
+    if (absent == cluster.nodes.end()) return {};
+    if (runtime.clock().now() > limit) {
+      return {Code::kUnavailable, "the old drive is retired, but no new one works yet: " +
+                                      (absent->drive_problem.empty() ? "the server's log says why"
+                                                                     : absent->drive_problem)};
+    }
+    DRUMLIN_TRY(runtime.sleep_for(kLookAtCopies));
+  }
+}
+
 int replace(Runtime& runtime, const Settings& settings, const ReplaceFlags& flags) {
+  const auto nodes = nodes_named(runtime, settings, flags.nodes);
+  if (!nodes.ok()) {
+    const int failed = print_error(nodes.status());
+    return nodes.is(Code::kInvalidArgument) ? 2 : failed;
+  }
   const std::string target =
-      fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "",
-                  fmt::join(flags.nodes, ","), flags.accept_loss ? "&accept-loss" : "");
+      fmt::format("/v1/replace{}?nodes={}{}", flags.dry_run ? "/cost" : "", fmt::join(*nodes, ","),
+                  flags.accept_loss ? "&accept-loss" : "");
   const auto answer =
       ask_node(runtime, with_long_timeout(settings), flags.dry_run ? "GET" : "POST", target);
   if (!answer.ok()) return print_error(answer.status());
-  const std::string names = fmt::format("{}", fmt::join(flags.nodes, " and node "));
+  const std::string names = fmt::format("{}", fmt::join(*nodes, " and node "));
   const schema::Replacement replaced = *answer;
   print_cost(replaced, names, flags.dry_run);
   if (flags.dry_run) {
     fmt::print("Nothing was changed.\n");
     return 0;
+  }
+  if (!replaced.drives.empty()) {
+    fmt::print(
+        "This command ends when all copies are there again; Ctrl-C ends the command, not the work. "
+        "Coded objects follow, as `drumlin admin coding` shows.\n");
+    std::fflush(stdout);
+    const Status started = await_new_drives(runtime, settings, *nodes);
+    return started.ok() ? follow(runtime, settings) : print_error(started);
   }
   if (const uint64_t restarted = replaced.restarted) {
     fmt::print(

@@ -130,7 +130,8 @@ void add_replace(CLI::App& admin, Arguments& args, ReplaceFlags& own) {
   replace.footer(
       "The cluster refuses the old disks from then on, and restarts the shards that have lost\n"
       "their majority.\n\n");
-  add_argument(replace, "NODE", own.nodes, "the id of each node that lost its disk");
+  add_argument(replace, "NODE", own.nodes,
+               "the id of each node that lost its disk, or the path of each new, empty drive");
   replace.add_flag("--accept-loss", own.accept_loss,
                    "proceed even if data is lost; without this flag, report the loss and stop");
   replace.add_flag("--dry-run", own.dry_run, "only report what would be lost");

@@ -46,8 +46,8 @@ void add_coding(CLI::App& admin, Arguments& args, CapacityFlags& own) {
       [&](const Settings& s, bool json) {
         return run_admin_coding(s, own.scheme, own.now, {json, own.no_wait, own.dry_run});
       });
-  CLI::Option* const scheme = coding.add_option("SCHEME", own.scheme, "4+2, 8+3 or off")
-                                  ->check(CLI::IsMember({"4+2", "8+3", "off"}))
+  CLI::Option* const scheme = coding.add_option("SCHEME", own.scheme, "2+2, 4+2, 8+3 or off")
+                                  ->check(CLI::IsMember({"2+2", "4+2", "8+3", "off"}))
                                   ->type_name("");
   CLI::Option* const now = coding.add_flag(
       "--now", own.now, "convert objects of any age now, and wait until all are converted");

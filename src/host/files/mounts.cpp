@@ -2,12 +2,16 @@
 #include "base/search.h"
 
 #include <mntent.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <vector>
+
+#include "host/error.h"
 
 namespace drumlin::host {
 namespace {
@@ -42,6 +46,15 @@ std::string missing_mount(const std::string& path, const char* fstab, const char
   }
   const bool there = contains(mounted, deepest);
   return there ? std::string() : deepest;
+}
+
+Result<DirectoryInfo> describe_directory(const std::string& path) {
+  struct stat own {};
+  struct stat parent {};
+  if (::stat((path + "/.").c_str(), &own) != 0) return file_error("open", path, errno);
+  const bool has_parent = ::stat((path + "/..").c_str(), &parent) == 0;
+  return DirectoryInfo{own.st_dev, own.st_ino, has_parent && parent.st_dev != own.st_dev,
+                       ::access(path.c_str(), W_OK) == 0};
 }
 
 }  // namespace drumlin::host

@@ -1,7 +1,10 @@
 // Detects a file system that should be mounted and is not.
 #pragma once
 
+#include <cstdint>
 #include <string>
+
+#include "base/status.h"
 
 namespace drumlin::host {
 
@@ -10,5 +13,14 @@ namespace drumlin::host {
 // there. Blocks.
 std::string missing_mount(const std::string& path, const char* fstab = "/etc/fstab",
                           const char* mounts = "/proc/self/mounts");
+
+struct DirectoryInfo {
+  uint64_t file_system = 0;
+  uint64_t inode = 0;
+  bool is_mount_point = false;  // its parent is on another file system
+  bool is_writable = false;
+};
+// kNotFound. Blocks.
+Result<DirectoryInfo> describe_directory(const std::string& path);
 
 }  // namespace drumlin::host

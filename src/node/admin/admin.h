@@ -28,6 +28,7 @@ struct ClusterAdmin : LocalNode {
   const replica::ReplicaSet& replicas;
   const health::Monitor& monitor;
   Costs costs;
+  Machine* machine;  // may be null
 };
 
 struct CodingAdmin : LocalNode {
@@ -72,6 +73,7 @@ struct RecoveryAdmin {
   membership::Reports& reports;
   Replacement& replacement;
   ShardRecovery& recovery;
+  Machine* machine;  // may be null
 };
 
 struct EventAdmin {

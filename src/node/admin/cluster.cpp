@@ -28,6 +28,13 @@ std::string with_remedy(std::string text, const health::Monitor& monitor, std::s
   return text;
 }
 
+Status refuse_other_nodes_on_machine() {
+  return {Code::kFailedPrecondition,
+          "a server on several directories keeps their number, and no other node can join it. To "
+          "exchange a drive, use `drumlin admin replace PATH`; to get more drives or machines, "
+          "start a new store and use `drumlin import`"};
+}
+
 // The registry together with the nodes' reports, for operators.
 class ClusterPage {
  public:
@@ -38,7 +45,8 @@ class ClusterPage {
         leaders_(survey_.leaders(registry_.shards.size())),
         load_(survey_.load(registry_.shards.size())),
         holdings_(survey_.holdings(registry_)),
-        planned_(placement::plan_moves(registry_, load_)) {}
+        planned_(placement::plan_moves(registry_, load_)),
+        drives_(drives_of(parts.machine)) {}
 
   schema::Cluster describe(schema::Strings cost = {}) const {
     const placement::Backlog left = placement::backlog_of(
@@ -109,6 +117,14 @@ class ClusterPage {
       out.free_bytes = report->second.free;
       out.total_bytes = report->second.capacity;
       out.unusable_drives = report->second.unusable_drives;
+    }
+    if (up && report->second.system_capacity != 0) {
+      out.system_free_bytes = report->second.system_free;
+      out.system_total_bytes = report->second.system_capacity;
+    }
+    if (const MachineDrive* const drive = drive_of(drives_, member.id)) {
+      out.drive = drive->path;
+      if (!drive->problem.empty()) out.drive_problem = drive->problem + ": " + drive->remedy;
     }
     if (node.state == placement::NodeRecord::State::kDraining) {
       const Status removable = placement::check_removal(registry_, holdings_, member.id);
@@ -237,6 +253,7 @@ class ClusterPage {
   const placement::Load load_;
   const placement::Holdings holdings_;
   const std::vector<placement::Move> planned_;
+  const MachineDrives drives_;
 };
 
 bool still_counts(const Registry& registry, const membership::Survey& survey) {
@@ -287,11 +304,14 @@ Result<schema::Cluster> ClusterAdmin::on(const api::GetCluster& request) const {
 }
 
 Result<schema::Cluster> ClusterAdmin::on(const api::ChangeCluster& request) const {
+  using Task = api::ChangeCluster::Task;
+  if (machine != nullptr && (request.task == Task::kDrain || request.task == Task::kRemove))
+    return refuse_other_nodes_on_machine();
   membership::Survey survey = reports.survey();
   // A removal often follows a drain at once, when the new leaders are still counting.
   const Instant limit = after(runtime.clock(), kMaxSlotCountWait);
-  while (request.task == api::ChangeCluster::Task::kRemove &&
-         still_counts(registry.get(), survey) && runtime.clock().now() < limit) {
+  while (request.task == Task::kRemove && still_counts(registry.get(), survey) &&
+         runtime.clock().now() < limit) {
     DRUMLIN_TRY(runtime.sleep_for(kSlotCountPollInterval));
     survey = reports.survey();
   }
@@ -310,6 +330,7 @@ Result<schema::Cluster> ClusterAdmin::on(const api::ChangeCluster& request) cons
 }
 
 Result<schema::JoinToken> ClusterAdmin::on(const api::CreateToken& request) const {
+  if (machine != nullptr) return refuse_other_nodes_on_machine();
   const uint64_t id = runtime.secure_u64() | 1U;
   const Duration lifetime = std::chrono::seconds(request.lifetime_s);
   // A token begins at the earliest time, so that no correction of the clocks prolongs it. It ends

@@ -88,10 +88,10 @@ void describe_scheme(const placement::Registry& cluster, schema::Coding& out) {
 
 Result<coding::Scheme> parse_scheme(const std::string& text) {
   if (text == "off") return coding::Scheme();
-  for (const coding::Scheme scheme : {coding::Scheme{4, 2}, coding::Scheme{8, 3}}) {
+  for (const coding::Scheme scheme : placement::kOfferedSchemes) {
     if (text == scheme.name()) return scheme;
   }
-  return Status(Code::kInvalidArgument, "the scheme must be 4+2, 8+3 or off");
+  return Status(Code::kInvalidArgument, "the scheme must be 2+2, 4+2, 8+3 or off");
 }
 
 // In the registry, a founder counts as a host of its own until it has recorded its node.host.

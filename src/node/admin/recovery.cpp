@@ -20,6 +20,18 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
   return leaderless + std::max(led, counted.unreadable_bodies);
 }
 
+// The old drive is given up only if the new one is there. But with `accept_loss` the operator may
+// need the service back before that.
+Status check_new_drives(const MachineDrives& drives, const std::vector<NodeId>& lost) {
+  for (const NodeId node : lost) {
+    const MachineDrive* const drive = drive_of(drives, node);
+    if (drive == nullptr || drive->problem.empty() || drive->may_be_formatted) continue;
+    return {Code::kFailedPrecondition,
+            "nothing was changed, because " + drive->problem + ": " + drive->remedy};
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<schema::AcceptedLoss> RecoveryAdmin::on(const api::AcceptLoss& request) const {
@@ -29,6 +41,8 @@ Result<schema::AcceptedLoss> RecoveryAdmin::on(const api::AcceptLoss& request) c
 
 Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
+  const MachineDrives drives = drives_of(machine);
+  if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
   std::string coded_loss;
   if (registry.get().coding.changes != 0) {
     DRUMLIN_ASSIGN(Replaced cost, replacement.replace(lost, request.accept_loss, /*dry_run=*/true));
@@ -44,8 +58,15 @@ Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) 
                  replacement.replace(lost, request.accept_loss, request.dry_run));
   if (replaced.loss.empty()) replaced.loss = coded_loss;
   const uint64_t unreadable = total_unreadable(reports.survey(), replaced.unreadable);
-  return schema::Replacement{replaced.shards,    replaced.one_copy, replaced.no_copy,
-                             replaced.restarted, unreadable,        replaced.loss};
+  schema::Replacement out{replaced.shards,    replaced.one_copy, replaced.no_copy,
+                          replaced.restarted, unreadable,        replaced.loss};
+  for (const NodeId node : lost) {
+    const MachineDrive* const drive = drive_of(drives, node);
+    if (drive == nullptr) continue;
+    out.drives.push_back(drive->path);
+    if (!request.dry_run && drive->may_be_formatted) machine->format_drive(node);
+  }
+  return out;
 }
 
 Result<schema::Copies> RecoveryAdmin::on(const api::GetCopies& /*request*/) const {

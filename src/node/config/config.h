@@ -77,6 +77,12 @@ struct Config {
   bool moves_replicas = true;
   // With `join`: this node asks for an id, which is node.id if that is not 0.
   bool joins = false;
+  // Only for a node on one of several drives (node/machine.h): the API port of the whole machine.
+  // Its peer port is then on loopback.
+  uint16_t machine_api_port = 0;
+  bool is_drive_of_machine() const {
+    return machine_api_port != 0;
+  }
 
   // What a node of a cluster that can change takes from its disk: see membership/enrollment.h.
   // `members` are then the present nodes.

@@ -113,10 +113,29 @@ Finding awaited_disk(const Facts& facts, NodeId node) {
               otherwise};
 }
 
+Finding absent_drive(const MachineDrive& drive) {
+  const bool is_known = !drive.problem.empty();
+  return {unreachable_text(drive.node) + (is_known ? ": " + drive.problem : ""),
+          "none while the other drives work, but the next failure may stop the server",
+          is_known ? drive.remedy : "wait while it starts. If this lasts, read the server's log"};
+}
+
+void directory_not_used(const Facts& facts, Findings& out) {
+  for (const MachineDrive& drive : facts.machine) {
+    if (drive.node == NodeId() && !drive.problem.empty())
+      out.push_back({drive.problem, kClientsNoticeNothing, drive.remedy});
+  }
+}
+
 void node_unreachable(const Facts& facts, Findings& out) {
-  if (!facts.disk_admitted) return;  // the first start is a condition of its own
+  // The first start is a condition of its own, but only the launcher knows why it does not end.
+  if (!facts.disk_admitted && facts.machine.empty()) return;
   for (const NodeId node : facts.away) {
     if (!facts.registry->nodes.contains(node)) continue;
+    if (const MachineDrive* const drive = drive_of(facts.machine, node)) {
+      out.push_back(absent_drive(*drive));
+      continue;
+    }
     if (facts.registry->nodes.at(node).state == NodeState::kJoining) {
       out.push_back(unfinished_join(facts, node));
       continue;
@@ -419,6 +438,7 @@ void upgrade_pending(const Facts& facts, Findings& out) {
 
 constexpr Rule kClusterRules[] = {
     {"node_unreachable", Severity::kWarning, node_unreachable},
+    {"directory_not_used", Severity::kWarning, directory_not_used},
     {"copies_missing", Severity::kWarning, copies_missing},
     {"catalogue_copies_missing", Severity::kWarning, catalogue_copies_missing},
     {"copies_not_counted", Severity::kWarning, copies_not_counted},

@@ -12,6 +12,7 @@
 #include "base/time.h"
 #include "drives/drive_set.h"
 #include "membership/secret_change.h"
+#include "node/machine.h"
 #include "placement/registry.h"
 #include "raft/membership.h"
 #include "replica/coding/report.h"
@@ -53,6 +54,7 @@ struct Facts {
   // Never null when the facts are judged. That of a running node changes at any wait.
   const placement::Registry* registry = nullptr;
   std::map<uint32_t, ReplicaFacts> replicas;  // by shard
+  MachineDrives machine;  // none unless the server was started on several directories
 
   // The start.
   bool disk_admitted = true;

@@ -250,6 +250,7 @@ Facts Monitor::facts() const {
   Facts out;
   out.self = parts_.config.id;
   out.host = parts_.config.host;
+  out.machine = drives_of(parts_.hooks.machine);
   if (parts_.config.feature_level < shard::kNewestLevel)
     out.feature_limit = parts_.config.feature_level;
   out.registry = &parts_.registry.get();

@@ -38,6 +38,8 @@ Conditions judge(const Facts& facts, std::string_view prefix = {});
 
 // How the cause of node_unreachable begins.
 std::string unreachable_text(NodeId node);
+// The paths of these nodes in Facts::machine, as a command takes them.
+std::string drive_paths(const Facts& facts, const placement::Nodes& nodes);
 // The next step for copies or fragments that the nodes which are away may have. `otherwise` if all
 // nodes are there.
 std::string next_for_absent_nodes(const Facts& facts, std::string_view otherwise);

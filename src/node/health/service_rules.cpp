@@ -163,6 +163,13 @@ class Outage {
   }
 
   std::string next() const {
+    if (!needed_.empty() && !facts_.machine.empty()) {
+      return fmt::format(
+          "bring back one of the drives {0}. Only if all of them are lost for good: mount empty "
+          "ones, and run `drumlin admin replace {0}`. If that would lose data, it says which, and "
+          "then takes `--accept-loss`",
+          drive_paths(facts_, facts_.away));
+    }
     // `replace` needs the consent of every node that it does not name, and a drain needs leaders.
     if (!needed_.empty()) {
       return fmt::format(

@@ -31,14 +31,29 @@ Finding naming_inodes(const DiskSpace& space, Finding finding) {
   return finding;
 }
 
+// Without this, operators would look at the data drives, and see nothing but free space.
+Finding naming_small_bodies(const Facts& facts, Finding finding) {
+  if (facts.drives.empty() || !facts.copies_in_files || facts.drive_space.free_bytes == 0)
+    return finding;
+  finding.cause +=
+      ": it is the system drive, which has the metadata and all bodies of up to "
+      "storage.inline_bytes, although the data drives have room";
+  finding.next += ". With a lower storage.inline_bytes, more new objects go to the data drives";
+  return finding;
+}
+
+Finding explain_lack_of_space(const Facts& facts, Finding finding) {
+  return facts.disk.limited_by_inodes ? naming_inodes(facts.disk, std::move(finding))
+                                      : naming_small_bodies(facts, std::move(finding));
+}
+
 void disk_full(const Facts& facts, Findings& out) {
   if (facts.space == SpaceLevel::kPlenty) return;
   const bool full = facts.space == SpaceLevel::kFull;
-  out.push_back(naming_inodes(
-      facts.disk,
-      {fmt::format("the disk of node {} {}", facts.self.value(),
-                   full ? "is full" : "has less free space than its reserve"),
-       "new objects get 507, unless enough other nodes have room; reads work", kMakeRoom}));
+  out.push_back(explain_lack_of_space(
+      facts, {fmt::format("the disk of node {} {}", facts.self.value(),
+                          full ? "is full" : "has less free space than its reserve"),
+              "new objects get 507, unless enough other nodes have room; reads work", kMakeRoom}));
 }
 
 // A node without peers stays ready: no other serves more, and it can still answer some reads.
@@ -54,10 +69,9 @@ void disk_hangs(const Facts& facts, Findings& out) {
 
 void disk_nearly_full(const Facts& facts, Findings& out) {
   if (facts.space != SpaceLevel::kPlenty || !is_nearly_full(facts.disk)) return;
-  out.push_back(naming_inodes(
-      facts.disk,
-      {fmt::format("less than a tenth of the disk of node {} is free", facts.self.value()),
-       "none until the reserve is reached", kMakeRoom}));
+  out.push_back(explain_lack_of_space(
+      facts, {fmt::format("less than a tenth of the disk of node {} is free", facts.self.value()),
+              "none until the reserve is reached", kMakeRoom}));
 }
 
 void entries_lost(const Facts& facts, Findings& out) {
@@ -253,15 +267,21 @@ void drives_nearly_full(const Facts& facts, Findings& out) {
 
 void drives_share_file_system(const Facts& facts, Findings& out) {
   std::map<uint64_t, std::string> file_systems;
-  for (const DriveFacts& drive : facts.drives) {
-    if (drive.state != DriveState::kActive && drive.state != DriveState::kDraining) continue;
+  const auto add = [&](const auto& drive) {
     const auto [first, fresh] = file_systems.try_emplace(drive.file_system, drive.path);
-    if (fresh) continue;
+    if (fresh) return;
     out.push_back(
         {fmt::format(
              "{} and {} are on one file system, so they share their space and fail together",
              first->second, drive.path),
          kClientsNoticeNothing, "give each drive a disk of its own"});
+  };
+  for (const DriveFacts& drive : facts.drives) {
+    if (drive.state == DriveState::kActive || drive.state == DriveState::kDraining) add(drive);
+  }
+  file_systems.clear();
+  for (const MachineDrive& drive : facts.machine) {
+    if (drive.problem.empty()) add(drive);
   }
 }
 

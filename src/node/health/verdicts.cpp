@@ -27,8 +27,9 @@ bool is_explained(const Condition& condition, const Conditions& all) {
   return std::ranges::all_of(condition.nodes, [&](NodeId node) {
     return std::ranges::any_of(all, [&](const Condition& each) {
       if (each.id != "node_unreachable") return false;
-      return condition.id == "node_not_checked" ? each.cause.starts_with(unreachable_text(node))
-                                                : each.nodes.contains(node);
+      return condition.id == "node_not_checked"
+                 ? each.cause.starts_with(fmt::format("node {} ", node.value()))
+                 : each.nodes.contains(node);
     });
   });
 }

@@ -245,6 +245,12 @@ std::vector<Setting> all_settings(Settings& settings) {
   rows.insert(rows.begin() + 1,
               {{"node.data", &settings.data_dir,
                 "Data directory. The node creates it if necessary, and locks it while running."},
+               {"node.directories", &settings.directories,
+                "Instead of `node.data`: 3 to 16 directories on [drives of one "
+                "machine](DRIVES.md), such as `[\"/mnt/d{1...4}\"]`."},
+               {"node.beside_minio", &settings.beside_minio,
+                "Allows the first start on `node.directories` that [hold MinIO's "
+                "data](MOVING.md#on-the-same-drives)."},
                {"node.reactors", &settings.reactors,
                 "[Threads that serve clients](CONFIGURING.md#several-cores), 1 to 64. 0: one per "
                 "available core, up to 8."}});

@@ -22,6 +22,11 @@ namespace drumlin::server {
 struct Settings {
   node::Config config;
   std::string data_dir = "drumlin-data";
+  // Instead of data_dir: a node runs on each (drive_settings.h). Once they are read, they are
+  // absolute, and without patterns.
+  std::vector<std::string> directories;
+  bool beside_minio = false;
+  std::string config_file;        // empty: there is none
   uint32_t reactors = 0;          // of the daemon; 0: by the number of cores
   std::string ca_file;            // of the admin commands: whom to believe, see cli/data/remotes.h
   std::string local_dir;          // of a node without a configuration, see local_dir.h; else empty

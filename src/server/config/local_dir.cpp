@@ -86,18 +86,6 @@ void keep_fixed(const std::string& directory, Settings& settings) {
   settings.config.kv_engine = last.config.kv_engine;
 }
 
-std::string shell_word(const std::string& text) {
-  const bool plain =
-      text.find_first_not_of(
-          "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-+:@%,") ==
-      std::string::npos;
-  if (plain && !text.empty()) return text;
-  std::string out = "'";
-  for (const char c : text)
-    out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
 Status write_keys(const std::string& directory, const node::Config& config,
                   host::Existing existing) {
   const auto quoted = [](const std::string& text) {
@@ -131,14 +119,6 @@ Status keep_changed_keys(const Settings& settings) {
   return write_keys(directory, new_key ? now : kept.config, host::Existing::kReplace);
 }
 
-// The address at which a client on this machine reaches a listener.
-std::string url(const Settings& settings, uint16_t port) {
-  const std::string& listen = settings.config.listen;
-  const std::string host = node::is_wildcard(listen) ? "127.0.0.1" : listen;
-  return (settings.config.tls_certificate.empty() ? "http://" : "https://") +
-         Endpoint{host, port}.to_string();
-}
-
 // The beginning of an aws command that works in any shell, whatever AWS settings it has.
 std::string aws_command(const Settings& settings, const std::string& directory, bool first) {
   const node::Config& config = settings.config;
@@ -156,7 +136,7 @@ std::string aws_command(const Settings& settings, const std::string& directory, 
     out = fmt::format("AWS_SHARED_CREDENTIALS_FILE={} aws",
                       shell_word(fmt::format("{}/{}", directory, kAwsKeys)));
   }
-  out += profile + " --endpoint-url " + url(settings, config.s3_port);
+  out += profile + " --endpoint-url " + local_url(settings, config.s3_port);
   if (!config.tls_certificate.empty()) {
     out += " --ca-bundle " + shell_word(host::absolute_path(config.tls_certificate));
   }
@@ -164,6 +144,33 @@ std::string aws_command(const Settings& settings, const std::string& directory, 
 }
 
 }  // namespace
+
+std::string shell_word(const std::string& text) {
+  const bool plain =
+      text.find_first_not_of(
+          "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-+:@%,") ==
+      std::string::npos;
+  if (plain && !text.empty()) return text;
+  std::string out = "'";
+  for (const char c : text)
+    out += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return out + "'";
+}
+
+GeneratedSecrets generate_secrets() {
+  GeneratedSecrets out;
+  out.access_key = random_text(20, kUpper);
+  out.secret_key = random_text(40, kAll);
+  out.cluster_secret = random_text(64, "0123456789abcdef");
+  return out;
+}
+
+std::string local_url(const Settings& settings, uint16_t port) {
+  const std::string& listen = settings.config.listen;
+  const std::string host = node::is_wildcard(listen) ? "127.0.0.1" : listen;
+  return (settings.config.tls_certificate.empty() ? "http://" : "https://") +
+         Endpoint{host, port}.to_string();
+}
 
 Result<std::optional<Settings>> local_settings(const Settings& given) {
   const std::string& directory = given.data_dir;
@@ -201,9 +208,10 @@ Result<std::optional<Settings>> local_settings(const Settings& given) {
                               directory, kKeys)));
   }
   if (joins) return std::optional(std::move(out));
-  out.config.access_key = random_text(20, kUpper);
-  out.config.secret_key = random_text(40, kAll);
-  out.config.cluster_secret = random_text(64, "0123456789abcdef");
+  const GeneratedSecrets drawn = generate_secrets();
+  out.config.access_key = drawn.access_key;
+  out.config.secret_key = drawn.secret_key;
+  out.config.cluster_secret = drawn.cluster_secret;
   return std::optional(std::move(out));
 }
 
@@ -266,9 +274,10 @@ Status write_local_config(const Settings& settings) {
 std::string local_welcome(const Settings& settings, bool first) {
   const node::Config& config = settings.config;
   const std::string directory = host::absolute_path(settings.local_dir);
-  std::string out = fmt::format("S3     {}\nAPI    {}   (health, metrics, status)\n",
-                                url(settings, config.s3_port), url(settings, config.api_port));
-  out += fmt::format("Web    {}/console/\n", url(settings, config.api_port));
+  std::string out =
+      fmt::format("S3     {}\nAPI    {}   (health, metrics, status)\n",
+                  local_url(settings, config.s3_port), local_url(settings, config.api_port));
+  out += fmt::format("Web    {}/console/\n", local_url(settings, config.api_port));
   if (settings.local_keys_given) {
     out += "Keys   those that were given for this start\n";
   } else if (first && config.join.empty()) {

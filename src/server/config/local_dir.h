@@ -22,6 +22,19 @@ Result<std::optional<Settings>> local_settings(const Settings& given);
 // if there is no such node.
 Result<std::optional<Settings>> local_client_settings(const Settings& given);
 
+struct GeneratedSecrets {
+  std::string access_key;
+  std::string secret_key;
+  std::string cluster_secret;
+};
+GeneratedSecrets generate_secrets();
+
+// The text as one word of a shell command.
+std::string shell_word(const std::string& text);
+
+// The address at which a client on this machine reaches a listener.
+std::string local_url(const Settings& settings, uint16_t port);
+
 // Whether the directory has the keys of a local node.
 bool is_local_node(const std::string& directory);
 

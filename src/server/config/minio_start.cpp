@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "base/text/text.h"
 #include "host/host.h"
 #include "host/operator.h"
+#include "server/config/drive_label.h"
 #include "server/config/local_dir.h"
 
 namespace drumlin::server {
@@ -17,6 +19,16 @@ std::string marker_path(const Settings& settings) {
 
 bool has_store(const Settings& settings) {
   return host::is_file(settings.data_dir + "/superblock");
+}
+
+// MinIO separates them by spaces. Earlier releases took all for one directory.
+std::vector<std::string> volumes_in(const std::string& text) {
+  if (host::is_directory(text)) return {text};
+  std::vector<std::string> out;
+  for (const std::string_view word : split(text, ' ')) {
+    if (!word.empty()) out.emplace_back(word);
+  }
+  return out;
 }
 
 }  // namespace
@@ -36,22 +48,25 @@ Status MinioStart::apply_directory_and_keys(Settings& settings) {
   for (const std::string& warning : start_.warnings)
     warn(warning);
   if (!start_.directory.empty() && role_ == Role::kNode) {
-    if (settings.given.contains("node.data")) {
-      warn("MinIO's variable for the data directory is ignored, because node.data is set");
+    if (settings.given.contains("node.data") || !settings.directories.empty()) {
+      warn(fmt::format("MinIO's variable for the data directory is ignored, because {} is set",
+                       settings.directories.empty() ? "node.data" : "node.directories"));
     } else {
-      DRUMLIN_TRY(apply_directories({.directories = {start_.directory}}, settings));
+      DRUMLIN_TRY(apply_directories({.directories = volumes_in(start_.directory)}, settings));
     }
   }
-  const bool is_local = is_local_node(settings.data_dir);
+  // The launcher looks at its drives itself, because one may hang.
+  const bool is_single = settings.directories.empty() && !has_drive_label(settings.data_dir);
+  const bool is_local = is_single && is_local_node(settings.data_dir);
   // The node would start a new, empty cluster beside its data.
-  if (role_ == Role::kNode && !sources_.config_file.empty() && !has_store(settings) &&
+  if (role_ == Role::kNode && is_single && !sources_.config_file.empty() && !has_store(settings) &&
       host::is_file(settings.data_dir + "/node-1/superblock")) {
     return {Code::kInvalidArgument,
             fmt::format("{0} was made without a configuration file, so its data is in {0}/node-1: "
                         "set node.data to that",
                         settings.data_dir)};
   }
-  if (role_ == Role::kNode && !is_local && !has_store(settings)) {
+  if (role_ == Role::kNode && is_single && !is_local && !has_store(settings)) {
     if (const auto entries = host::list_directory(settings.data_dir); entries.ok())
       DRUMLIN_TRY(minio::refuse_foreign_data(settings.data_dir, *entries));
   }
@@ -96,6 +111,10 @@ Status MinioStart::apply_settings(Settings& settings) const {
   if (role_ == Role::kClient) return {};
   // What a file declares about a bucket says more.
   settings.setup.buckets.insert(start_.buckets.begin(), start_.buckets.end());
+  if (!settings.directories.empty() || has_drive_label(settings.data_dir)) {
+    settings.marks_as_minio = uses_keys_;  // only a first start records it, in the labels
+    return {};
+  }
   settings.marks_as_minio = uses_keys_ && !has_store(settings);
   if (!settings.marks_as_minio && !host::is_file(marker_path(settings))) return {};
   return assign(minio::lasting_defaults(), settings);

@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "host/files/data_dir.h"
 #include "host/operator.h"
+#include "server/config/drive_label.h"
 #include "server/config/local_dir.h"
 
 namespace drumlin::server {
@@ -46,7 +47,8 @@ std::string note_for_clients(const Settings& settings) {
 RunningNode find_running_node(const Settings& given) {
   Settings local;
   local.local_dir = given.data_dir;
-  const std::string inner = local_data_dir(local);
+  const std::string inner =
+      has_drive_label(given.data_dir) ? drive_data_dir(given.data_dir) : local_data_dir(local);
   const host::OwnerNote note =
       host::note_of_owner(host::is_directory(inner) ? inner : given.data_dir);
   const auto is_given = [&](std::string_view name) { return given.given.contains(name); };

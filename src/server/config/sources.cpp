@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include "base/text/text.h"
 #include "host/host.h"
 #include "host/operator.h"
+#include "server/config/directories.h"
+#include "server/config/drive_settings.h"
 #include "server/config/local_dir.h"
 #include "server/config/minio_start.h"
 #include "server/config/own_id.h"
@@ -29,8 +32,33 @@ Sources with_directories(Sources sources) {
   return sources;
 }
 
+// Earlier releases took a pattern for the name of one directory.
+bool names_several(const std::string& word) {
+  return has_pattern(word) && !host::is_directory(word);
+}
+
+Status set_directories(const std::vector<std::string>& words, Settings& settings) {
+  DRUMLIN_ASSIGN(std::vector<std::string> paths, expand_directories(words));
+  if (paths.size() == 1) {
+    settings.directories.clear();
+    return apply_setting("node.data", paths.front(), settings);
+  }
+  for (std::string& path : paths)
+    path = plain_path(path);
+  settings.directories = std::move(paths);
+  return {};
+}
+
+Status set_data(const std::string& word, Settings& settings) {
+  if (names_several(word)) return set_directories({word}, settings);
+  settings.directories.clear();
+  return apply_setting("node.data", word, settings);
+}
+
 Status apply_flags(const Sources& sources, Settings& settings) {
-  if (!sources.data.empty()) DRUMLIN_TRY(apply_setting("node.data", sources.data, settings));
+  if (settings.directories.empty() && names_several(settings.data_dir))
+    settings.directories = {std::exchange(settings.data_dir, Settings().data_dir)};
+  if (!sources.data.empty()) DRUMLIN_TRY(set_data(sources.data, settings));
   DRUMLIN_TRY(apply_directories(sources, settings));
   if (sources.listen.starts_with(':') && !sources.listen.starts_with("::")) {
     return bad_input(
@@ -57,6 +85,10 @@ Status apply_flags(const Sources& sources, Settings& settings) {
       return bad_input("--set wants NAME=VALUE, not \"" + item + "\"");
     DRUMLIN_TRY(apply_setting(item.substr(0, equals), item.substr(equals + 1), settings));
   }
+  if (!settings.directories.empty())
+    DRUMLIN_TRY(set_directories(std::vector(settings.directories), settings));
+  if (sources.beside_minio) settings.beside_minio = true;
+  settings.config_file = sources.config_file;
   settings.ca_file = sources.ca_file;
   settings.quiet = sources.quiet;
   return {};
@@ -162,26 +194,36 @@ Status explain_missing_keys(const Settings& settings, const RunningNode& running
       settings.data_dir + "). The package's file is /etc/drumlin/drumlin.toml");
 }
 
+// The commands for a stopped node work on the drive that they are given.
+Status finish_for_drives(Settings& settings) {
+  DRUMLIN_TRY(check_settings_for_drives(settings));
+  if (!settings.directories.empty()) return {};
+  const std::string directory = settings.data_dir;
+  DRUMLIN_ASSIGN(const DriveLabel label, read_drive_label(directory));
+  DRUMLIN_ASSIGN(const Settings common, machine_settings(settings, label.machine));
+  settings = node_settings(common, directory, label.node);
+  return {};
+}
+
 }  // namespace
 
 Status apply_directories(const Sources& sources, Settings& settings) {
   if (sources.directories.empty()) return {};
-  const std::string& directory = sources.directories.front();
-  if (sources.directories.size() > 1 || directory.find("...") != std::string::npos ||
-      directory.find("://") != std::string::npos) {
-    return bad_input(
-        "a node has one data directory; further drives are storage.drives, and the nodes of a "
-        "cluster are cluster.nodes of its file (--config): see docs/CONFIGURING.md");
-  }
+  const std::string& first = sources.directories.front();
   if (!sources.data.empty())
-    return bad_input("give the data directory once: " + directory + " or --data " + sources.data);
-  // A mistyped subcommand must not become a new data directory.
-  if (directory.find('/') == std::string::npos && directory != "." && directory != ".." &&
-      !host::is_directory(directory)) {
-    return bad_input("there is no directory " + directory +
-                     " here; to make one: drumlin server --data " + directory);
+    return bad_input("give the data directory once: " + first + " or --data " + sources.data);
+  for (const std::string& word : sources.directories) {
+    // A mistyped subcommand must not become a new data directory.
+    if (word.contains('/') || word == "." || word == ".." || has_pattern(word) ||
+        host::is_directory(word)) {
+      continue;
+    }
+    return bad_input("there is no directory " + word + " here; to make one: " +
+                     (sources.directories.size() == 1 ? "drumlin server --data " : "name it ./") +
+                     word);
   }
-  return apply_setting("node.data", directory, settings);
+  if (sources.directories.size() == 1 && !first.contains("://")) return set_data(first, settings);
+  return set_directories(sources.directories, settings);
 }
 
 Status read_unchecked_settings(const Sources& given, Settings& settings) {
@@ -190,7 +232,8 @@ Status read_unchecked_settings(const Sources& given, Settings& settings) {
   DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, Role::kNode));
   DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
   // If a node cannot start there, the other sources are still worth showing.
-  if (sources.config_file.empty() && is_local_node(settings.data_dir))
+  if (sources.config_file.empty() && settings.directories.empty() &&
+      is_local_node(settings.data_dir))
     find_local(sources, Role::kNode, settings).ignore();
   DRUMLIN_TRY(minio.apply_settings(settings));
   if (!settings.local_dir.empty()) settings.data_dir = settings.local_dir;
@@ -204,13 +247,21 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
   // A configuration without node.data does not mean the node that runs in the working directory.
   const bool names_directory =
       sources.config_file.empty() || !sources.data.empty() || settings.given.contains("node.data");
+  // A configuration has the ports of the machine, but the node on one drive has its own.
+  if (role == Role::kClient && !sources.data.empty() && sources.port == 0 &&
+      has_drive_label(sources.data)) {
+    settings.given.erase("ports.api");
+    settings.given.erase("ports.peer");
+  }
   const RunningNode running =
-      role == Role::kClient && names_directory ? find_running_node(settings) : RunningNode();
+      role == Role::kClient && names_directory && settings.directories.empty()
+          ? find_running_node(settings)
+          : RunningNode();
   DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, role));
   DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
-  if (sources.config_file.empty()) {
-    DRUMLIN_TRY(find_local(sources, role, settings));
-  }
+  const bool on_drives = !settings.directories.empty() || has_drive_label(settings.data_dir);
+  if (on_drives && role == Role::kClient) DRUMLIN_TRY(take_stored_keys(settings));
+  if (sources.config_file.empty() && !on_drives) DRUMLIN_TRY(find_local(sources, role, settings));
   for (const auto& [name, value] : running.settings)
     DRUMLIN_TRY(apply_setting(name, value, settings));
   // Whatever answers at the usual port is not the node that was asked for.
@@ -230,6 +281,7 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
     return bad_input("node.reactors must be 1 to 64, or 0 for the number of cores, not " +
                      std::to_string(settings.reactors));
   }
+  if (on_drives && role == Role::kNode) return finish_for_drives(settings);
   settings.config.kv_path = settings.data_dir + "/kv";
   DRUMLIN_TRY(settings.config.validate());
   return role == Role::kNode ? check_drives_apart(settings) : Status();

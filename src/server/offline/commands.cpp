@@ -59,7 +59,12 @@ void add_offline_commands(CLI::App& app, CLI::App& admin, cli::Arguments& args) 
   const auto add = [&](CLI::App& group, const char* name, const char* help, auto declare) {
     CLI::App& command = *group.add_subcommand(name, help);
     cli::add_sources(command, args.sources);
-    cli::set_action(command, args, declare(command), Role::kNode);
+    const auto on_one_node = [action = declare(command)](const Settings& s) {
+      if (s.directories.empty()) return action(s);
+      return cli::report_settings_error(
+          bad_input("this command works on one drive: name its directory with --data"));
+    };
+    cli::set_action(command, args, on_one_node, Role::kNode);
   };
   add(app, "force-new-cluster",
       "form a new cluster from this stopped node after most disks are permanently lost",

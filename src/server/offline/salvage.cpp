@@ -14,6 +14,7 @@
 #include "host/operator.h"
 #include "node/recovery/salvage.h"
 #include "observe/escape.h"
+#include "server/config/drive_label.h"
 
 namespace drumlin::server {
 namespace {
@@ -108,7 +109,8 @@ int run_admin_salvage(const Settings& settings, const SalvageCommand& command) {
   }
   node::SalvageOptions options{{}, command.dry_run, command.accept_loss, {}, {}};
   std::vector<std::unique_ptr<BlockingDisk>> disks;
-  for (const std::string& path : command.from) {
+  for (const std::string& from : command.from) {
+    const std::string path = has_drive_label(from) ? drive_data_dir(from) : from;
     // Operators may list all data directories, including the node's own.
     if (host::absolute_path(path) == host::absolute_path(settings.data_dir)) continue;
     auto disk = host::open_other_data_dir(path);

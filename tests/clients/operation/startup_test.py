@@ -312,7 +312,7 @@ class WithoutConfiguration(unittest.TestCase):
         for directory in ("disk", "new"):
             self.assertTrue(os.path.exists(os.path.join(self.directory, directory, "keys.json")))
         self.refuses(2, "--data stats", arguments=["stats"])
-        self.refuses(2, "cluster.nodes", arguments=["/data{1...4}"])
+        self.refuses(2, "cluster.nodes", arguments=["http://host{1...4}/data"])
         self.refuses(2, "once", arguments=["disk", "--data", "new"])
         self.assertEqual(sorted(os.listdir(self.directory)), ["disk", "new"])
 

@@ -72,6 +72,10 @@ std::vector<RuleCase> cases_of_states() {
       {"shards_down catalogue_down", kUnready, [](N n) { n.stop_shard(0); }},
       // The followers of a leader that has just died still name it.
       {"node_unreachable", kReady, [](N n) { n.lose({2}); }},
+      {"directory_not_used", kReady,
+       [](N n) {
+         n.facts.machine = {{"/d9", NodeId(), "the drive /d9 is empty", "mount it"}};
+       }},
       {"leaders_unreachable node_unreachable", kUnready,
        [](N n) { n.lose({2}), n.facts.long_away = ids({2}); }},
       {"node_unreachable", kReady, [](N n) { n.lose({3}), n.facts.long_away = ids({3}); }},
@@ -327,6 +331,28 @@ TEST(HealthRules, ANodeOnTheLargerSideStaysReadyAndNamesShardsThatItDoesNotHold)
   EXPECT_EQ(why_not_ready(judge(node.facts)), "");
   EXPECT_EQ(node.condition("shards_down").cause,
             "2 of 6 shards are down: they need one of nodes 4, 5");
+}
+
+TEST(HealthRules, OnSeveralDirectoriesTheTextsNameTheirPaths) {
+  WellNode node;
+  node.facts.machine = {{"/d1", NodeId(1)},
+                        {"/d2", NodeId(2), "the drive /d2 is empty", "mount it"},
+                        {"/d3", NodeId(3)}};
+  node.lose({2});
+  EXPECT_EQ(node.condition("node_unreachable").cause,
+            "node 2 (/d2) cannot be reached: the drive /d2 is empty");
+  EXPECT_EQ(node.condition("node_unreachable").next, "mount it");
+  EXPECT_EQ(with_drive_paths("2 shards need nodes 2, 3, and 1 more; node 12", node.facts.machine),
+            "2 shards need nodes 2 (/d2), 3 (/d3), and 1 more; node 12");
+}
+
+TEST(HealthRules, AFullSystemDriveBesideEmptyDataDrivesNamesTheSmallBodies) {
+  WellNode node;
+  node.facts.space = replica::Space::Level::kShort;
+  EXPECT_FALSE(node.condition("disk_full").cause.contains("inline_bytes"));
+  node.facts.drives = {{"/mnt/1", "1"}};
+  node.facts.drive_space = {100, 100};
+  EXPECT_TRUE(node.condition("disk_full").cause.contains("inline_bytes"));
 }
 
 TEST(HealthRules, AChangeOfTheSecretNamesTheNextStep) {

@@ -58,7 +58,7 @@ function membershipCard(cluster, node, stale) {
   return card({ title: "In the cluster" }, body(facts([
     ["State", nodeState(node, stale)],
     ["Zone", node.zone || "–"],
-    ["Host", node.host || "–"],
+    node.drive ? ["Drive", h("span.mono", node.drive)] : ["Host", node.host || "–"],
     ["Replicas", `${count(node.replicas)}, of which it leads ${count(node.leaders)}`],
     ["Stored", sizesKnown(cluster.shards) ? bytes(node.bytes) : "–"],
     ["S3", address(node.s3)],

@@ -69,7 +69,10 @@ function nodeActions(node) {
 /** @param {ClusterNode} node */
 const diskOf = (node) => (node.total_bytes === undefined ? muted("–") : h("div.amount",
   h("span", `${bytes(node.free_bytes ?? 0)} free`, muted(` of ${bytes(node.total_bytes)}`)),
-  meter(diskShare(node), `Used share of the disk of node ${node.id}`)));
+  meter(diskShare(node), `Used share of the disk of node ${node.id}`),
+  node.system_total_bytes !== undefined && h("span",
+    `System drive: ${bytes(node.system_free_bytes ?? 0)} free`,
+    muted(` of ${bytes(node.system_total_bytes)}`))));
 
 /**
  * @param {Cluster} cluster
@@ -84,7 +87,9 @@ const nodesView = (cluster, stale) => stack(
     ["State", (node) => nodeState(node, stale)],
     [cluster.nodes.some(({ host }) => host) ? "Zone, host" : "Zone",
       ({ zone, host }) => [zone, host].filter(Boolean).join(", ") || muted("–"), "minor"],
-    ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
+    cluster.nodes.some(({ drive }) => drive)
+      ? ["Drive", ({ drive }) => h("span.mono", drive ?? "–")]
+      : ["Peer address", ({ peer }) => h("span.mono", peer), "minor"],
     ["Replicas", ({ replicas }) => count(replicas), "number minor"],
     ["Slots", ({ slots }) => (cluster.coding ? count(slots) : muted("–")), "number minor"],
     ["Leads", ({ leaders }) => count(leaders), "number minor"],

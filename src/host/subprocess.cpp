@@ -1,0 +1,126 @@
+#include "host/subprocess.h"
+
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <ctime>
+
+#include "base/check.h"
+#include "host/error.h"
+
+namespace drumlin::host {
+namespace {
+
+sigset_t signals_of_parent() {
+  sigset_t out{};
+  ::sigemptyset(&out);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP})
+    ::sigaddset(&out, signal);
+  return out;
+}
+
+timespec as_timeout(Duration wait) {
+  return {wait / 1s, (wait % 1s).count()};
+}
+
+[[noreturn]] void run_subprocess(pid_t parent, const MessagePipe& pipe,
+                                 const std::function<int(const MessagePipe&)>& main) {
+  // The parent may have ended before the first call.
+  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != parent) ::_exit(1);
+  (void)std::signal(SIGHUP, SIG_IGN);
+  (void)std::signal(SIGTERM, SIG_DFL);
+  const sigset_t blocked = signals_of_parent();
+  ::pthread_sigmask(SIG_UNBLOCK, &blocked, nullptr);
+  const int code = main(pipe);
+  (void)std::fflush(nullptr);
+  ::_exit(code);
+}
+
+}  // namespace
+
+bool MessagePipe::send(std::string_view message) const {
+  if (message.empty() || message.size() > kMaxBytes) return false;
+  return retry_interrupted([&] {
+           return ::send(socket_.get(), message.data(), message.size(),
+                         MSG_DONTWAIT | MSG_NOSIGNAL);
+         }) >= 0;
+}
+
+std::optional<std::string> MessagePipe::receive(Duration wait) const {
+  if (wait > Duration(0)) {
+    pollfd readable{socket_.get(), POLLIN, 0};
+    const timespec timeout = as_timeout(wait);
+    (void)::ppoll(&readable, 1, &timeout, nullptr);
+  }
+  const ssize_t size = ::recv(socket_.get(), nullptr, 0, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+  if (size <= 0) return std::nullopt;
+  std::string out(static_cast<size_t>(size), '\0');
+  if (::recv(socket_.get(), out.data(), out.size(), MSG_DONTWAIT) != size) return std::nullopt;
+  return out;
+}
+
+ParentSignals::ParentSignals() {
+  // An ignored SIGCHLD would discard the exit codes.
+  (void)std::signal(SIGCHLD, SIG_DFL);
+  (void)std::signal(SIGPIPE, SIG_IGN);
+  const sigset_t blocked = signals_of_parent();
+  DRUMLIN_CHECK_EQ(::pthread_sigmask(SIG_BLOCK, &blocked, nullptr), 0);
+}
+
+// NOLINTNEXTLINE(readability-convert-member-functions-to-static): it needs the constructor's mask
+ParentSignals::Received ParentSignals::next(Duration wait) const {
+  const sigset_t wanted = signals_of_parent();
+  const timespec timeout = as_timeout(wait);
+  const int signal = ::sigtimedwait(&wanted, nullptr, &timeout);
+  return {signal == SIGINT || signal == SIGTERM ? signal : 0, signal == SIGHUP};
+}
+
+Result<Subprocess> Subprocess::start(const std::function<int(const MessagePipe&)>& main) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return Status(Code::kExhausted, "cannot start a process: socketpair: " + error_text(errno));
+  Fd own(ends[0]);
+  Fd theirs(ends[1]);
+  // Otherwise both processes would write what is buffered.
+  (void)std::fflush(nullptr);
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::fork();
+  if (pid < 0) return Status(Code::kExhausted, "cannot start a process: " + error_text(errno));
+  if (pid == 0) {
+    own.reset();
+    run_subprocess(parent, MessagePipe(std::move(theirs)), main);
+  }
+  return Subprocess(pid, MessagePipe(std::move(own)));
+}
+
+void Subprocess::ask_to_stop() const {
+  if (!exit_code_) (void)::sigqueue(pid_, SIGTERM, {});
+}
+
+void Subprocess::send_hangup() const {
+  if (!exit_code_) (void)::kill(pid_, SIGHUP);
+}
+
+void Subprocess::kill() const {
+  if (!exit_code_) (void)::kill(pid_, SIGKILL);
+}
+
+std::optional<int> Subprocess::poll() {
+  int status = 0;
+  if (!exit_code_ && ::waitpid(pid_, &status, WNOHANG) == pid_)
+    exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  return exit_code_;
+}
+
+Instant monotonic_now() {
+  timespec now{};
+  DRUMLIN_CHECK_EQ(::clock_gettime(CLOCK_MONOTONIC, &now), 0);
+  return Instant(std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec));
+}
+
+}  // namespace drumlin::host
