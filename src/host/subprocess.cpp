@@ -57,7 +57,12 @@ std::optional<std::string> MessagePipe::receive(Duration wait) const {
     const timespec timeout = as_timeout(wait);
     (void)::ppoll(&readable, 1, &timeout, nullptr);
   }
-  const ssize_t size = ::recv(socket_.get(), nullptr, 0, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+  const auto peek = [this] {
+    return ::recv(socket_.get(), nullptr, 0, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+  };
+  ssize_t size = peek();
+  // A peer that ends with unread messages causes this error once, before its own last ones.
+  if (size < 0 && errno == ECONNRESET) size = peek();
   if (size <= 0) return std::nullopt;
   std::string out(static_cast<size_t>(size), '\0');
   if (::recv(socket_.get(), out.data(), out.size(), MSG_DONTWAIT) != size) return std::nullopt;

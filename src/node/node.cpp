@@ -398,7 +398,7 @@ void Node::Parts::start() {
             {self, *updater, *reports, *monitor, costs},
             {self, *data, *replicas, *reports, *monitor, costs},
             {self, *data, *replicas, *completeness},
-            {*registry, *reports, *replacement, *recovery, hooks.machine},
+            {*registry, *reports, *replacement, *recovery, hooks.machine, runtime},
             {config, *remotes, audit.get()},
             *slow_requests,
             {*site}});

@@ -74,6 +74,7 @@ struct RecoveryAdmin {
   Replacement& replacement;
   ShardRecovery& recovery;
   Machine* machine;  // may be null
+  Runtime& runtime;
 };
 
 struct EventAdmin {

@@ -1,11 +1,16 @@
 // Lost entries and lost disks.
 
+#include <algorithm>
+
 #include "node/admin/admin.h"
 #include "node/recovery/coded_loss.h"
 #include "schema/schema.h"
 
 namespace drumlin::node {
 namespace {
+
+constexpr Duration kMaxSilenceWait = 20s;
+constexpr Duration kSilencePoll = 500ms;
 
 // The nodes are down, so the leaders already count without their fragments. They also know of
 // failed drives, which `by_slots` does not. But a new leader has not counted yet.
@@ -43,6 +48,15 @@ Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) 
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
   const MachineDrives drives = drives_of(machine);
   if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
+  // The launcher knows that such a drive is gone, but the peers need some seconds of silence.
+  const bool are_empty = !lost.empty() && std::ranges::all_of(lost, [&](NodeId node) {
+    return drive_of(drives, node) != nullptr && drive_of(drives, node)->may_be_formatted;
+  });
+  const Instant limit = after(runtime.clock(), kMaxSilenceWait);
+  while (are_empty && runtime.clock().now() < limit &&
+         !replacement.replace(lost, request.accept_loss, /*dry_run=*/true).ok()) {
+    DRUMLIN_TRY(runtime.sleep_for(kSilencePoll));
+  }
   std::string coded_loss;
   if (registry.get().coding.changes != 0) {
     DRUMLIN_ASSIGN(Replaced cost, replacement.replace(lost, request.accept_loss, /*dry_run=*/true));

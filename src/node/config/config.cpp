@@ -55,7 +55,8 @@ Status validate_joining(const Config& config) {
   constexpr size_t kMaxZoneBytes = 63;
   if (config.zone.size() > kMaxZoneBytes) return bad("node.zone must have at most 63 bytes");
   if (config.host.size() > kMaxZoneBytes) return bad("node.host must have at most 63 bytes");
-  if (config.host.empty() && (config.host_nodes > 1 || config.shares_s3_port))
+  if (!config.is_drive_of_machine() && config.host.empty() &&
+      (config.host_nodes > 1 || config.shares_s3_port))
     return bad(
         "node.host_nodes and ports.shared need node.host: give all nodes of the machine the same "
         "name");

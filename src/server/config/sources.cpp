@@ -22,11 +22,12 @@ namespace {
 // `--set a.b=1 c.d=2 DIR` gives all three arguments to --set. Takes back those that are clearly
 // directories.
 Sources with_directories(Sources sources) {
+  const auto given = static_cast<std::ptrdiff_t>(sources.directories.size());
   for (size_t i = sources.set.size(); i-- > 1;) {
     const std::string& word = sources.set[i];
     if (word.find('=') != std::string::npos) continue;
-    if (word.find('/') == std::string::npos && !host::is_directory(word)) continue;
-    sources.directories.push_back(word);
+    if (!word.contains('/') && !has_pattern(word) && !host::is_directory(word)) continue;
+    sources.directories.insert(sources.directories.begin() + given, word);
     sources.set.erase(sources.set.begin() + static_cast<std::ptrdiff_t>(i));
   }
   return sources;

@@ -43,6 +43,7 @@ void Supervisor::on_probe(size_t drive, DriveProbe probe) {
   own.label = is_own ? std::optional(*label) : std::nullopt;
   own.probe = std::move(probe);
   own.probed_at = now_;
+  own.is_probed_since_exit = true;
 }
 
 void Supervisor::on_report(size_t drive, Fitness fitness, bool listens_on_api) {
@@ -63,6 +64,7 @@ void Supervisor::on_exit(size_t drive, const std::string& why) {
   own.next_start = now_ + own.pause;
   if (!own.process->stopped_at) own.failure = why;
   own.process.reset();
+  own.is_probed_since_exit = false;
 }
 
 void Supervisor::on_format_request(NodeId node) {
@@ -121,7 +123,7 @@ void Supervisor::check_process(size_t index, Duration elapsed) {
 void Supervisor::start_if_due(size_t index) {
   Drive& own = drives_[index];
   if (own.process || !own.label || !own.probe || now_ < own.next_start ||
-      now_ - own.probed_at > kMaxDriveSilence || drive_running(own.label->node) != nullptr) {
+      !own.is_probed_since_exit || drive_running(own.label->node) != nullptr) {
     return;
   }
   own.process = Process{own.label->node, *own.probe, now_};

@@ -77,6 +77,7 @@ class Supervisor {
     std::string failure = {};  // of its last process, until another one serves
     Duration pause{};          // after the last failure
     Duration next_start{};
+    bool is_probed_since_exit = true;
     Duration next_label_update{};
     std::string last_said = {};
   };
