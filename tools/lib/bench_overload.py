@@ -12,6 +12,7 @@ from bench_common import BenchError, Cell, Harness
 
 PATIENCE_S = 300  # also for the last answers, so that a turn leaves no work to the next
 SPARE_DESCRIPTORS = 256
+NEW_KEYS = 1_000_000
 
 
 def allow_connections(connections: int, nodes: int) -> None:
@@ -45,7 +46,8 @@ def sweep(harness: Harness, options: argparse.Namespace, world: cluster.Cluster,
             # begin, or all end, and not their rate.
             first_rate = turns[counts[0]][0]["per_second"] if turns[counts[0]] else 0
             latency = count / first_rate if first_rate else 0
-            result = harness.measure(world, {**cell, "connections": count, "warm_up": max(options.warm_up, latency),
+            bucket = f"{cell['bucket']}-{number}-{count}" if cell.get("new_bucket") else cell["bucket"]
+            result = harness.measure(world, {**cell, "bucket": bucket, "connections": count, "warm_up": max(options.warm_up, latency),
                                              "seconds": max(options.seconds, 2 * latency)})
             harness.show(result, "")
             turns[count].append(result)
@@ -59,12 +61,14 @@ def sweep(harness: Harness, options: argparse.Namespace, world: cluster.Cluster,
 
 
 def run(harness: Harness, options: argparse.Namespace, world: cluster.Cluster, size: int, keys: int) -> Iterator[Cell]:
-    """Each connection has keys of its own. All exist before the first turn, so every PUT replaces one."""
+    """Each connection has keys of its own. PUTs replace objects only with --keys. Few connections do that in the order
+    of their segments, which then need no compaction, so they would have less work for each PUT than many."""
     cell = {"bytes": size, "keys": max(keys, *options.connections), "bucket": f"bench-{size}",
             "payload": options.payload, "patience": PATIENCE_S}
     harness.measure(world, {**cell, "op": "get", "connections": 1, "warm_up": 0, "seconds": 0.01})
     for op in options.op:
-        yield sweep(harness, options, world, {**cell, "op": op, "fill": False})
+        new_keys = {"keys": NEW_KEYS, "new_bucket": True} if op == "put" and not options.keys else {}
+        yield sweep(harness, options, world, {**cell, "op": op, "fill": False, **new_keys})
 
 
 def summary(result: Cell) -> str:

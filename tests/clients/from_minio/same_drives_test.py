@@ -33,7 +33,7 @@ def content(bucket: str, number: int) -> bytes:
 class SameDrives(OnDrives):
     def follow(self, command: str, old: minio.Minio, bucket: str) -> None:
         for example, real in (("http://127.0.0.1:9000", old.url), ("9100", str(self.port)), ("photos", bucket),
-                              ("old/", "s/"), (" old ", " s ")):
+                              ("old/", "s/")):
             command = command.replace(example, real)
         program, *words = shlex.split(command)
         done = subprocess.run([*([BINARY] if program == "drumlin" else old.mc.command), *words], cwd=self.home, timeout=240,
@@ -53,16 +53,17 @@ class SameDrives(OnDrives):
                 old.s3().put_object(Bucket=bucket, Key=str(number), Body=content(bucket, number))
         self.assertLess(small_disks.free_mib(str(drives[0])), 240)
 
-        server, trash, *for_each_bucket = commands_of_page()
+        server, *for_each_bucket = commands_of_page()
         self.variables = {"MINIO_ROOT_USER": minio.ROOT_USER, "MINIO_ROOT_PASSWORD": minio.ROOT_PASSWORD}
         words = shlex.split(server.replace("/mnt/d{1...4}", pattern).replace("--port 9100", ""))
         self.start(*words[2:], "--listen", "127.0.0.1")
-        self.follow(trash, old, "")
         for bucket in BUCKETS:
             for command in for_each_bucket:
                 self.follow(command, old, bucket)
+            old.stop()
+            old.start()
             wait_until("MinIO frees the space, and the bucket is coded",
-                       lambda: min(small_disks.free_mib(str(drive)) for drive in drives) > 170)
+                       lambda: min(small_disks.free_mib(str(drive)) for drive in drives) > 200)
         old.stop()
 
         s3 = self.s3()
