@@ -122,6 +122,20 @@ std::optional<int> Subprocess::poll() {
   return exit_code_;
 }
 
+std::optional<std::string> run_with_timeout(const std::function<std::string()>& work,
+                                            Duration wait) {
+  auto process = Subprocess::start([&](const MessagePipe& parent) {
+    // A reader of this process's output waits until all that have it open are gone.
+    for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+      ::close(stream);
+    return parent.send(work()) ? 0 : 1;
+  });
+  if (!process.ok()) return work();
+  std::optional<std::string> out = process->pipe().receive(wait);
+  process->kill();
+  return out;
+}
+
 Instant monotonic_now() {
   timespec now{};
   DRUMLIN_CHECK_EQ(::clock_gettime(CLOCK_MONOTONIC, &now), 0);

@@ -53,7 +53,7 @@ Result<DirectoryInfo> describe_directory(const std::string& path) {
   struct stat parent {};
   if (::stat((path + "/.").c_str(), &own) != 0) return file_error("open", path, errno);
   const bool has_parent = ::stat((path + "/..").c_str(), &parent) == 0;
-  return DirectoryInfo{own.st_dev, own.st_ino, has_parent && parent.st_dev != own.st_dev,
+  return DirectoryInfo{own.st_dev, own.st_ino, has_parent ? parent.st_dev : own.st_dev,
                        ::access(path.c_str(), W_OK) == 0};
 }
 

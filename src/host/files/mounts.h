@@ -17,7 +17,7 @@ std::string missing_mount(const std::string& path, const char* fstab = "/etc/fst
 struct DirectoryInfo {
   uint64_t file_system = 0;
   uint64_t inode = 0;
-  bool is_mount_point = false;  // its parent is on another file system
+  uint64_t parent_file_system = 0;  // another one for a mount point
   bool is_writable = false;
 };
 // kNotFound. Blocks.

@@ -30,9 +30,13 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
 Status check_new_drives(const MachineDrives& drives, const std::vector<NodeId>& lost) {
   for (const NodeId node : lost) {
     const MachineDrive* const drive = drive_of(drives, node);
-    if (drive == nullptr || drive->problem.empty() || drive->may_be_formatted) continue;
-    return {Code::kFailedPrecondition,
-            "nothing was changed, because " + drive->problem + ": " + drive->remedy};
+    if (drive == nullptr || drive->may_be_formatted) continue;
+    // No peer hears a node that still reads its log.
+    const std::string why = drive->problem.empty()
+                                ? "the drive " + drive->path +
+                                      " is in use: to replace it, first mount an empty one there"
+                                : drive->problem + ": " + drive->remedy;
+    return {Code::kFailedPrecondition, "nothing was changed, because " + why};
   }
   return {};
 }
@@ -46,8 +50,7 @@ Result<schema::AcceptedLoss> RecoveryAdmin::on(const api::AcceptLoss& request) c
 
 Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
-  const MachineDrives drives = drives_of(machine);
-  if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
+  MachineDrives drives = drives_of(machine);
   // The launcher knows that such a drive is gone, but the peers need some seconds of silence.
   const bool are_empty = !lost.empty() && std::ranges::all_of(lost, [&](NodeId node) {
     return drive_of(drives, node) != nullptr && drive_of(drives, node)->may_be_formatted;
@@ -57,6 +60,8 @@ Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) 
          !replacement.replace(lost, request.accept_loss, /*dry_run=*/true).ok()) {
     DRUMLIN_TRY(runtime.sleep_for(kSilencePoll));
   }
+  drives = drives_of(machine);
+  if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
   std::string coded_loss;
   if (registry.get().coding.changes != 0) {
     DRUMLIN_ASSIGN(Replaced cost, replacement.replace(lost, request.accept_loss, /*dry_run=*/true));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "host/subprocess.h"
 #include "minio/start.h"
 #include "server/config/directories.h"
 #include "server/config/local_dir.h"
@@ -13,6 +14,7 @@ namespace {
 
 // With the usual tick, disks whose syncs take 250 ms never finish an election.
 constexpr Duration kTickForDrives = 250ms;
+constexpr Duration kLabelTimeout = 2s;
 
 bool has_given_keys(const Settings& given) {
   return !given.config.access_key.empty() || !given.config.secret_key.empty();
@@ -164,6 +166,12 @@ Status take_stored_keys(Settings& settings) {
       settings.directories.empty() ? std::vector{settings.data_dir} : settings.directories;
   Status failure;
   for (const std::string& directory : directories) {
+    // A drive that hangs must not hold up the command.
+    const auto has_label = [&] {
+      return read_drive_label(directory).is(Code::kNotFound) ? "no" : "yes";
+    };
+    if (directories.size() > 1 && host::run_with_timeout(has_label, kLabelTimeout) != "yes")
+      continue;
     const auto label = read_drive_label(directory);
     if (label.ok()) {
       settings.config.access_key = label->machine.access_key;

@@ -57,8 +57,6 @@ Status set_data(const std::string& word, Settings& settings) {
 }
 
 Status apply_flags(const Sources& sources, Settings& settings) {
-  if (settings.directories.empty() && names_several(settings.data_dir))
-    settings.directories = {std::exchange(settings.data_dir, Settings().data_dir)};
   if (!sources.data.empty()) DRUMLIN_TRY(set_data(sources.data, settings));
   DRUMLIN_TRY(apply_directories(sources, settings));
   if (sources.listen.starts_with(':') && !sources.listen.starts_with("::")) {
@@ -86,6 +84,8 @@ Status apply_flags(const Sources& sources, Settings& settings) {
       return bad_input("--set wants NAME=VALUE, not \"" + item + "\"");
     DRUMLIN_TRY(apply_setting(item.substr(0, equals), item.substr(equals + 1), settings));
   }
+  if (settings.directories.empty() && names_several(settings.data_dir))
+    settings.directories = {std::exchange(settings.data_dir, Settings().data_dir)};
   if (!settings.directories.empty())
     DRUMLIN_TRY(set_directories(std::vector(settings.directories), settings));
   if (sources.beside_minio) settings.beside_minio = true;
@@ -248,11 +248,10 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
   // A configuration without node.data does not mean the node that runs in the working directory.
   const bool names_directory =
       sources.config_file.empty() || !sources.data.empty() || settings.given.contains("node.data");
-  // A configuration has the ports of the machine, but the node on one drive has its own.
-  if (role == Role::kClient && !sources.data.empty() && sources.port == 0 &&
-      has_drive_label(sources.data)) {
-    settings.given.erase("ports.api");
-    settings.given.erase("ports.peer");
+  // Flags and files have the ports of the machine, but the node on one drive has its own.
+  if (role == Role::kClient && !sources.data.empty() && has_drive_label(sources.data)) {
+    for (const char* name : {"node.listen", "ports.s3", "ports.api", "ports.peer"})
+      settings.given.erase(name);
   }
   const RunningNode running =
       role == Role::kClient && names_directory && settings.directories.empty()

@@ -35,7 +35,8 @@ DriveProbe probe_drive(const std::string& directory) {
   }
   out.exists = true;
   out.is_writable = own->is_writable;
-  out.is_mount_point = own->is_mount_point;
+  out.is_mount_point = own->parent_file_system != own->file_system;
+  out.parent_file_system = own->parent_file_system;
   out.file_system = own->file_system;
   out.inode = own->inode;
   const std::string data = drive_data_dir(directory);

@@ -17,6 +17,7 @@ struct DriveProbe {
   bool is_writable = false;
   bool is_mount_point = false;
   uint64_t file_system = 0;
+  uint64_t parent_file_system = 0;
   uint64_t inode = 0;
   bool has_label = false;
   std::string label = {};    // its text
@@ -29,8 +30,8 @@ struct DriveProbe {
   // REQUIRES: `label` cannot be decoded.
   [[nodiscard]] std::string why_no_label() const;
   void fields(auto& a) {
-    a(error, missing_mount, exists, is_writable, is_mount_point, file_system, inode, has_label,
-      label, store_inode, has_minio_data, has_single_node, write_error);
+    a(error, missing_mount, exists, is_writable, is_mount_point, file_system, parent_file_system,
+      inode, has_label, label, store_inode, has_minio_data, has_single_node, write_error);
   }
 };
 

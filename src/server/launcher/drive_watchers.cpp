@@ -3,13 +3,20 @@
 #include <utility>
 
 #include "base/format/archive.h"
+#include "host/host.h"
 
 namespace drumlin::server {
 namespace {
 
-// A watcher that is stuck on the old drive would never see a new one at the same path.
-constexpr Duration kWatcherTimeout = 30s;
-constexpr size_t kMaxStuckWatchers = 8;
+// A watcher that is stuck on the old drive would never see a new one at the same path. So another
+// one starts whenever the mounts have changed.
+constexpr Duration kWatcherTimeout = 5s;
+constexpr size_t kMaxStuckWatchers = 64;
+
+std::string mount_table() {
+  const auto text = host::read_file("/proc/self/mountinfo");
+  return text.ok() ? *text : "";
+}
 
 }  // namespace
 
@@ -28,14 +35,14 @@ std::optional<DriveProbe> DriveWatchers::poll(size_t drive, Duration elapsed) {
       out = decode_plain<DriveProbe>(*message, "a probe").value();
       own.silence = {};
     }
-    // Later attempts are rarer, so that some are left when the drive is exchanged.
-    const bool is_stuck = own.killed.size() < kMaxStuckWatchers &&
-                          own.silence > kWatcherTimeout * (size_t{1} << (2 * own.killed.size()));
+    const bool is_stuck = own.silence > kWatcherTimeout && own.killed.size() < kMaxStuckWatchers &&
+                          mount_table() != own.mounts;
     if (!is_stuck && !own.process->poll()) return out;
     own.process->kill();
     own.killed.push_back(*std::exchange(own.process, std::nullopt));
   }
   own.silence = {};
+  own.mounts = mount_table();
   auto started = host::Subprocess::start(
       [&](const host::MessagePipe& launcher) -> int { watch_drive(own.path, launcher); });
   if (started.ok()) own.process = std::move(*started);

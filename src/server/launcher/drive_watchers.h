@@ -23,6 +23,7 @@ class DriveWatchers {
     std::string path;
     std::optional<host::Subprocess> process = {};
     Duration silence{};
+    std::string mounts = {};                    // when `process` started
     std::vector<host::Subprocess> killed = {};  // they end only when the kernel lets them
   };
   std::vector<Watcher> watchers_;

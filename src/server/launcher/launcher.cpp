@@ -213,7 +213,7 @@ class Launcher final : Supervisor::Actions {
       if (const std::optional<DriveProbe>& probe = probes_[i]) supervisor.on_probe(i, *probe);
     }
     Duration elapsed{};
-    for (bool has_welcomed = false; stop_signal_ == 0 && !supervisor.has_failed();) {
+    for (bool has_welcomed = false; stop_signal_ == 0 && supervisor.check().ok();) {
       supervisor.step(elapsed);
       send_views(supervisor);
       if (supervisor.was_ready() && !std::exchange(has_welcomed, true))
@@ -223,9 +223,10 @@ class Launcher final : Supervisor::Actions {
       receive_from_nodes(supervisor);
     }
     if (stop_signal_ != 0) return stop_nodes();
-    supervisor.step({});
+    supervisor.tell_changes();
+    const int failed = fail_launcher(supervisor.check());
     stop_nodes();
-    return fail_launcher({Code::kUnavailable, "no drive could start its node"});
+    return failed;
   }
 
   [[nodiscard]] std::string label_in_use() const {
@@ -245,6 +246,7 @@ class Launcher final : Supervisor::Actions {
   }
 
   void receive_from_nodes(Supervisor& supervisor) {
+    std::erase_if(abandoned_, [](host::Subprocess& each) { return each.poll().has_value(); });
     for (size_t i = 0; i < nodes_.size(); ++i) {
       NodeProcess& own = nodes_[i];
       if (!own.process) {
@@ -309,6 +311,10 @@ class Launcher final : Supervisor::Actions {
   void kill_node(size_t drive) override {
     if (const auto& process = nodes_.at(drive).process) process->kill();
   }
+  void abandon_node(size_t drive) override {
+    if (auto& process = nodes_.at(drive).process) abandoned_.push_back(std::move(*process));
+    nodes_[drive] = {};
+  }
   void write_label(size_t drive, const LabelOrder& order) override {
     watchers_.write_label(drive, order);
   }
@@ -319,6 +325,7 @@ class Launcher final : Supervisor::Actions {
   DriveWatchers watchers_;
   std::vector<std::optional<DriveProbe>> probes_;
   std::vector<NodeProcess> nodes_;
+  std::vector<host::Subprocess> abandoned_;
   Settings common_;
   Instant last_round_ = host::monotonic_now();
   int stop_signal_ = 0;

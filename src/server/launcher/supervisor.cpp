@@ -1,6 +1,7 @@
 #include "server/launcher/supervisor.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "observe/log.h"
@@ -41,6 +42,7 @@ void Supervisor::on_probe(size_t drive, DriveProbe probe) {
     own.pause = own.next_start = {};
   }
   own.label = is_own ? std::optional(*label) : std::nullopt;
+  own.other_machine = label.ok() && !is_own ? label->machine.id : "";
   own.probe = std::move(probe);
   own.probed_at = now_;
   own.is_probed_since_exit = true;
@@ -86,6 +88,10 @@ void Supervisor::step(Duration elapsed) {
   choose_api_node();
   for (size_t i = 0; i < drives_.size(); ++i)
     update_label(i);
+  tell_changes();
+}
+
+void Supervisor::tell_changes() {
   describe_all();
   for (size_t i = 0; i < drives_.size(); ++i) {
     const node::MachineDrive& now = described_[i];
@@ -97,8 +103,16 @@ void Supervisor::step(Duration elapsed) {
 
 void Supervisor::check_process(size_t index, Duration elapsed) {
   Drive& own = drives_[index];
-  if (!own.process || !own.probe || own.process->is_killed) return;
+  if (!own.process || !own.probe) return;
   Process& process = *own.process;
+  // One that is stuck in the kernel must not keep a new drive from starting. On the old drive, its
+  // lock keeps a successor out.
+  if (process.killed_at) {
+    if (now_ - *process.killed_at < kMaxKillTime) return;
+    actions_.abandon_node(index);
+    on_exit(index, "it hangs on its drive");
+    return;
+  }
   const DriveProbe& now = *own.probe;
   if (!process.drive.has_store()) process.drive.store_inode = now.store_inode;
   // A node goes on writing to files that were removed or unmounted, and would count as a copy.
@@ -115,7 +129,7 @@ void Supervisor::check_process(size_t index, Duration elapsed) {
   const bool is_stuck =
       process.fitness != Fitness::kNotServing && process.silence > kMaxNodeSilence;
   if (is_stuck || (process.stopped_at && now_ - *process.stopped_at > kMaxStopTime)) {
-    process.is_killed = true;
+    process.killed_at = now_;
     actions_.kill_node(index);
   }
 }
@@ -197,9 +211,23 @@ node::MachineView Supervisor::view_for(size_t drive) const {
   return out;
 }
 
-bool Supervisor::has_failed() const {
+Status Supervisor::check() const {
+  std::map<std::string, size_t> foreign;
+  for (const Drive& each : drives_) {
+    if (!each.other_machine.empty() && 2 * ++foreign[each.other_machine] > drives_.size()) {
+      return {Code::kAborted,
+              "most directories now have the drives of another server, which were not mounted at "
+              "the start: start again. cluster.may_found = false prevents a start without them"};
+    }
+    if (each.label && each.label->machine.access_key.empty() && !record_.access_key.empty()) {
+      return {Code::kAborted, "the drive " + each.path +
+                                  " shows that the stored keys were retired: start again with the "
+                                  "present ones"};
+    }
+  }
   const auto may_serve = [](const Drive& each) { return each.label && each.failure.empty(); };
-  return !was_ready_ && std::ranges::none_of(drives_, may_serve);
+  if (was_ready_ || std::ranges::any_of(drives_, may_serve)) return {};
+  return {Code::kUnavailable, "no drive could start its node"};
 }
 
 }  // namespace drumlin::server

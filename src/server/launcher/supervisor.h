@@ -24,19 +24,21 @@ class Supervisor {
     virtual void start_node(size_t drive, NodeId node) = 0;
     virtual void stop_node(size_t drive) = 0;
     virtual void kill_node(size_t drive) = 0;
+    // No further events come from that process.
+    virtual void abandon_node(size_t drive) = 0;
     virtual void write_label(size_t drive, const LabelOrder& order) = 0;
     virtual void say(const std::string& text) = 0;
   };
   struct Options {
     std::vector<std::string> paths;
     MachineRecord record;  // the labels are brought up to this once the server is ready
-    // What `drumlin admin` needs to find this server. Empty: --data with a drive that works, if the
-    // labels have the keys.
+    // What `drumlin admin` needs to find this server. Empty: --data with a drive that works.
     std::string command_flags = {};
   };
   static constexpr Duration kMaxDriveSilence = 10s;
   static constexpr Duration kMaxNodeSilence = 15s;
-  static constexpr Duration kMaxStopTime = 30s;
+  static constexpr Duration kMaxStopTime = 10s;  // of a node whose drive is gone
+  static constexpr Duration kMaxKillTime = 3s;
 
   // `actions` must outlive it.
   Supervisor(Options options, Actions& actions);
@@ -48,13 +50,16 @@ class Supervisor {
   void on_format_request(NodeId node);
   // Lets that much time pass, and acts.
   void step(Duration elapsed);
+  // Only says what has become of the drives since the last step.
+  void tell_changes();
 
   // For the node on that drive.
   [[nodiscard]] node::MachineView view_for(size_t drive) const;
   // Whether clients have been served at any time.
   [[nodiscard]] bool was_ready() const { return was_ready_; }
-  // Whether all nodes have failed before that, so that the cause is not one drive.
-  [[nodiscard]] bool has_failed() const;
+  // An error if the server must end: all nodes have failed before that, so the cause is not one
+  // drive; or drives that were mounted late show that it has started with the wrong record.
+  [[nodiscard]] Status check() const;
 
  private:
   struct Process {
@@ -66,13 +71,14 @@ class Supervisor {
     Duration reported_at{};
     Duration silence{};  // since then, while other nodes reported
     std::optional<Duration> stopped_at = {};
-    bool is_killed = false;
+    std::optional<Duration> killed_at = {};
   };
   struct Drive {
     std::string path;
     std::optional<DriveProbe> probe = {};
     Duration probed_at{};
     std::optional<DriveLabel> label = {};  // only if it is of this machine
+    std::string other_machine = {};        // otherwise the id in its label
     std::optional<Process> process = {};
     std::string failure = {};  // of its last process, until another one serves
     Duration pause{};          // after the last failure
@@ -92,6 +98,7 @@ class Supervisor {
   [[nodiscard]] std::vector<NodeId> assign_nodes() const;
   [[nodiscard]] node::MachineDrive describe(const Drive& drive, NodeId node) const;
   [[nodiscard]] node::MachineDrive describe_unlabelled(const Drive& drive, NodeId node) const;
+  [[nodiscard]] bool lacks_its_mount(const Drive& drive, NodeId node) const;
   [[nodiscard]] std::string replace_command(const Drive& drive) const;
   void describe_all();
 

@@ -42,9 +42,21 @@ std::string Supervisor::replace_command(const Drive& drive) const {
   };
   const auto other = std::ranges::find_if(
       drives_, [&](const Drive& each) { return &each != &drive && works(each); });
-  if (flags.empty() && !record_.access_key.empty() && other != drives_.end())
-    flags = " --data " + shell_word(other->path);
+  if (flags.empty() && other != drives_.end()) flags = " --data " + shell_word(other->path);
   return fmt::format("`drumlin admin replace {}{}`", shell_word(drive.path), flags);
+}
+
+// At another path, a directory inside a new file system is fine, but not one beside the mount
+// points of the other drives.
+bool Supervisor::lacks_its_mount(const Drive& drive, NodeId node) const {
+  if (node == NodeId() || !drive.probe || drive.probe->is_mount_point) return false;
+  const MachineRecord::Place& place = record_.places.at(node.value() - 1);
+  const auto is_mounted_there = [&](const Drive& each) {
+    return each.probe && each.probe->is_mount_point &&
+           each.probe->parent_file_system == drive.probe->file_system;
+  };
+  return place.is_mount_point && (place.path == observe::json_safe(drive.path) ||
+                                  std::ranges::any_of(drives_, is_mounted_there));
 }
 
 node::MachineDrive Supervisor::describe_unlabelled(const Drive& drive, NodeId node) const {
@@ -62,11 +74,7 @@ node::MachineDrive Supervisor::describe_unlabelled(const Drive& drive, NodeId no
     return with("cannot be used, because " + probe.why_no_label(),
                 fmt::format("move {} away, and run {}", drive_home(drive.path), replace));
   }
-  const MachineRecord::Place* const place =
-      node == NodeId() ? nullptr : &record_.places.at(node.value() - 1);
-  const bool was_mounted =
-      place != nullptr && place->is_mount_point && place->path == observe::json_safe(drive.path);
-  if (!probe.missing_mount.empty() || (was_mounted && !probe.is_mount_point))
+  if (!probe.missing_mount.empty() || lacks_its_mount(drive, node))
     return with("is not mounted", "mount it. " + if_lost);
   if (!probe.exists)
     return with("does not exist", "mount it. " + if_lost + ", once that directory exists");
@@ -100,9 +108,6 @@ node::MachineDrive Supervisor::describe(const Drive& drive, NodeId node) const {
   if (node == NodeId()) {
     out.problem = "the drive " + drive.path + " is a copy or a predecessor of another one";
     out.remedy = "mount the drive that belongs there";
-  } else if (drive.process && drive.process->is_killed) {
-    out.problem = "the node on the drive " + drive.path + " hangs, and was killed";
-    out.remedy = "if it does not end, disconnect the drive, or restart the machine";
   } else if (!drive.failure.empty()) {
     out.problem = "the node on the drive " + drive.path + " has failed (" + drive.failure + ")";
     out.remedy = "remove the cause; it is started again by itself" + if_lost;

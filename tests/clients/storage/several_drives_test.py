@@ -173,7 +173,8 @@ class Processes(OnDrives):
         refuses(2, "name them all", "server", drives[0])
         refuses(1, "no other node can join", "admin", "token")
         refuses(2, "stands for none", "admin", "replace", self.home / "d5")
-        self.assertNotEqual(self.run_drumlin("admin", "replace", drives[2]).returncode, 0)
+        refuses(1, "is in use", "admin", "replace", drives[2])
+        self.assertEqual(json.loads(self.admin("status", "--json", "--data", drives[2]))["node"], 3)
         self.await_healthy()
         self.stop()
 

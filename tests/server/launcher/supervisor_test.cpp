@@ -26,6 +26,10 @@ struct FourDrives final : Supervisor::Actions {
   }
   void stop_node(size_t drive) override { done += fmt::format("stop /d{};", drive + 1); }
   void kill_node(size_t drive) override { done += fmt::format("kill /d{};", drive + 1); }
+  void abandon_node(size_t drive) override {
+    done += fmt::format("abandon /d{};", drive + 1);
+    reports.at(drive).reset();
+  }
   void write_label(size_t drive, const LabelOrder& order) override {
     if (!order.seen.has_label) done += fmt::format("label /d{};", drive + 1);
     probes.at(drive).has_label = true;
@@ -102,6 +106,41 @@ TEST(Supervisor, AMountPointWithoutItsDriveIsNeverLabelled) {
   EXPECT_EQ(machine.run_for(1s), "start 3 on /d3;");
 }
 
+TEST(Supervisor, NorIsOneThatHasAnotherPathNow) {
+  FourDrives machine({used_drive(1), used_drive(2), used_drive(4), empty_drive(9)});
+  machine.probes[0].parent_file_system = 9;
+  machine.probes[3].is_mount_point = false;
+  machine.run_for(1s);
+  EXPECT_EQ(machine.drive(3).problem, "the drive /d4 is not mounted");
+}
+
+TEST(Supervisor, ANodeThatCannotDieDoesNotBlockItsNewDrive) {
+  FourDrives machine;
+  machine.run_for(1s);
+  machine.probes[2] = empty_drive(9);
+  machine.run_for(1s);
+  machine.supervisor.on_format_request(NodeId(3));
+  EXPECT_EQ(machine.run_for(20s), "label /d3;kill /d3;abandon /d3;start 3 on /d3;");
+}
+
+TEST(Supervisor, DrivesThatAreMountedLateEndAServerWithTheWrongRecord) {
+  MachineRecord without_keys = record_of_four();
+  without_keys.access_key = without_keys.secret_key = "";
+  FourDrives stale({used_drive(1), empty_drive(2), empty_drive(3), empty_drive(4)});
+  stale.run_for(1s);
+  EXPECT_TRUE(stale.supervisor.check().ok());
+  stale.supervisor.on_probe(1, used_drive(2, without_keys));
+  EXPECT_TRUE(stale.supervisor.check().message().contains("retired"));
+
+  FourDrives founded;
+  founded.run_for(1s);
+  for (size_t drive = 0; drive < 3; ++drive) {
+    EXPECT_TRUE(founded.supervisor.check().ok());
+    founded.supervisor.on_probe(drive, used_drive(drive + 1, record_of_four("other")));
+  }
+  EXPECT_FALSE(founded.supervisor.check().ok());
+}
+
 TEST(Supervisor, AnEmptyDriveStandsForANodeOnlyIfThatIsCertain) {
   FourDrives one({used_drive(3), used_drive(2), empty_drive(9), used_drive(4)});
   one.run_for(1s);
@@ -132,7 +171,7 @@ TEST(Supervisor, ANodeThatKeepsFailingStartsAfterGrowingPauses) {
     EXPECT_TRUE(machine.drive(1).problem.contains("no space"));
     EXPECT_EQ(machine.run_for(100ms), "start 2 on /d2;");
   }
-  EXPECT_FALSE(machine.supervisor.has_failed());
+  EXPECT_TRUE(machine.supervisor.check().ok());
 }
 
 TEST(Supervisor, ThePortsGoToTheFittestNodesAndStayOpenIfNoneIsReady) {
