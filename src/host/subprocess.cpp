@@ -1,5 +1,6 @@
 #include "host/subprocess.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -26,6 +27,26 @@ sigset_t signals_of_parent() {
 
 timespec as_timeout(Duration wait) {
   return {wait / 1s, (wait % 1s).count()};
+}
+
+struct SocketPair {
+  Fd parent;
+  Fd child;
+};
+
+Result<SocketPair> new_socket_pair() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return Status(Code::kExhausted, "cannot start a process: socketpair: " + error_text(errno));
+  return SocketPair{Fd(ends[0]), Fd(ends[1])};
+}
+
+// As exec would. Otherwise a child that is stuck would keep the listeners of the others open.
+void close_descriptors_of_parent(int kept, int also_kept) {
+  constexpr int kMaxDescriptors = 1024;  // far more than a parent has
+  for (int fd = STDERR_FILENO + 1; fd < kMaxDescriptors; ++fd) {
+    if (fd != kept && fd != also_kept && ::fcntl(fd, F_GETFD) == FD_CLOEXEC) ::close(fd);
+  }
 }
 
 [[noreturn]] void run_subprocess(pid_t parent, const MessagePipe& pipe,
@@ -86,21 +107,20 @@ ParentSignals::Received ParentSignals::next(Duration wait) const {
 }
 
 Result<Subprocess> Subprocess::start(const std::function<int(const MessagePipe&)>& main) {
-  std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return Status(Code::kExhausted, "cannot start a process: socketpair: " + error_text(errno));
-  Fd own(ends[0]);
-  Fd theirs(ends[1]);
+  DRUMLIN_ASSIGN(SocketPair messages, new_socket_pair());
+  DRUMLIN_ASSIGN(SocketPair listeners, new_socket_pair());
   // Otherwise both processes would write what is buffered.
   (void)std::fflush(nullptr);
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
   if (pid < 0) return Status(Code::kExhausted, "cannot start a process: " + error_text(errno));
   if (pid == 0) {
-    own.reset();
-    run_subprocess(parent, MessagePipe(std::move(theirs)), main);
+    close_descriptors_of_parent(messages.child.get(), listeners.child.get());
+    share_listeners_with_parent(listeners.child.get());
+    run_subprocess(parent, MessagePipe(std::move(messages.child)), main);
   }
-  return Subprocess(pid, MessagePipe(std::move(own)));
+  return Subprocess(pid, MessagePipe(std::move(messages.parent)),
+                    ChildListeners(std::move(listeners.parent)));
 }
 
 void Subprocess::ask_to_stop() const {
@@ -111,14 +131,20 @@ void Subprocess::send_hangup() const {
   if (!exit_code_) (void)::kill(pid_, SIGHUP);
 }
 
-void Subprocess::kill() const {
+void Subprocess::kill() {
   if (!exit_code_) (void)::kill(pid_, SIGKILL);
+  listeners_.shut_down();
 }
 
 std::optional<int> Subprocess::poll() {
   int status = 0;
   if (!exit_code_ && ::waitpid(pid_, &status, WNOHANG) == pid_)
     exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  if (exit_code_) {
+    listeners_.shut_down();
+  } else {
+    listeners_.collect();
+  }
   return exit_code_;
 }
 

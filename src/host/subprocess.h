@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "host/fd.h"
+#include "host/net/child_listeners.h"
 
 namespace drumlin::host {
 
@@ -55,15 +56,18 @@ class Subprocess {
   // SIGTERM, which does not count as the second one (signals.h).
   void ask_to_stop() const;
   void send_hangup() const;
-  void kill() const;
+  // Its ports are free at once, even if it cannot end.
+  void kill();
   // The exit code as a shell reports it, once the process has ended.
   std::optional<int> poll();
 
  private:
-  Subprocess(pid_t pid, MessagePipe pipe) : pid_(pid), pipe_(std::move(pipe)) {}
+  Subprocess(pid_t pid, MessagePipe pipe, ChildListeners listeners)
+      : pid_(pid), pipe_(std::move(pipe)), listeners_(std::move(listeners)) {}
 
   pid_t pid_;
   MessagePipe pipe_;
+  ChildListeners listeners_;
   std::optional<int> exit_code_;  // from then on, `pid_` may name another process
 };
 

@@ -156,7 +156,8 @@ Status check_free(Runtime& runtime, const node::Config& config, const std::vecto
       return {
           Code::kAlreadyExists,
           fmt::format("port {} on {} is in use: end what uses it, or choose others with --port "
-                      "N. {} drives take N and the next {}",
+                      "N. {} drives take N and the next {}. A killed node keeps its ports while "
+                      "its drive hangs",
                       port, config.listen, config.members.size(), (2 * config.members.size()) + 1)};
     }
   }

@@ -44,7 +44,8 @@ int run_server(const Settings& settings, bool only_check) {
 }
 
 void add_server(CLI::App& app, Arguments& args) {
-  CLI::App* const server = app.add_subcommand("server", "run one node until SIGINT or SIGTERM");
+  CLI::App* const server =
+      app.add_subcommand("server", "run one node, or one on each drive, until SIGINT or SIGTERM");
   add_sources(*server, args.sources);
   server
       ->add_option("DIR", args.sources.directories,

@@ -17,6 +17,7 @@
 #include "host/fd.h"
 #include "host/files/files.h"
 #include "host/net/address.h"
+#include "host/net/child_listeners.h"
 #include "runtime/stack.h"
 #include "runtime/sync.h"
 
@@ -255,7 +256,7 @@ class SocketListener final : public Listener {
  public:
   explicit SocketListener(std::shared_ptr<Socket> socket)
       : socket_(std::move(socket)), local_(local_endpoint(socket_->fd())) {}
-  ~SocketListener() override { socket_->close(); }
+  ~SocketListener() override { close(); }
 
   Result<std::unique_ptr<Stream>> accept() override {
     const std::shared_ptr<Socket> socket = socket_;
@@ -281,7 +282,11 @@ class SocketListener final : public Listener {
       }
     }
   }
-  void close() override { socket_->close(); }
+  void close() override {
+    // A parent may have a copy of the descriptor: see child_listeners.h.
+    if (!socket_->closed()) (void)::shutdown(socket_->fd(), SHUT_RDWR);
+    socket_->close();
+  }
   Endpoint local() const override { return local_; }
 
  private:
@@ -339,6 +344,7 @@ Result<std::shared_ptr<Socket>> listening(Reactor& reactor, const Endpoint& endp
     return listen_error(errno);
   }
   DRUMLIN_TRY(socket->watch());
+  share_listener(socket->fd());
   return socket;
 }
 

@@ -116,8 +116,10 @@ Finding awaited_disk(const Facts& facts, NodeId node) {
 Finding absent_drive(const MachineDrive& drive) {
   const bool is_known = !drive.problem.empty();
   return {unreachable_text(drive.node) + (is_known ? ": " + drive.problem : ""),
-          "none while the other drives work, but the next failure may stop the server",
-          is_known ? drive.remedy : "wait while it starts. If this lasts, read the server's log"};
+          "none if all other drives work, but the next failure may stop the server",
+          is_known ? drive.remedy
+                   : "wait while it starts. If this lasts, read the server's log, and check "
+                     "whether the drive hangs"};
 }
 
 void directory_not_used(const Facts& facts, Findings& out) {

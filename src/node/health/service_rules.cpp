@@ -166,7 +166,8 @@ class Outage {
     if (!needed_.empty() && !facts_.machine.empty()) {
       return fmt::format(
           "bring back one of the drives {0}. Only if all of them are lost for good: mount empty "
-          "ones, and run `drumlin admin replace {0}`. If that would lose data, it says which, and "
+          "ones, and run `drumlin admin replace {0}`, with the --data or --config of this command. "
+          "If that would lose data, it says which, and "
           "then takes `--accept-loss`",
           drive_paths(facts_, facts_.away));
     }

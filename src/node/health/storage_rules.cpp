@@ -43,6 +43,11 @@ Finding naming_small_bodies(const Facts& facts, Finding finding) {
 }
 
 Finding explain_lack_of_space(const Facts& facts, Finding finding) {
+  if (!facts.machine.empty()) {
+    finding.next =
+        "replace the drives one by one with larger ones, or delete objects and run `drumlin admin "
+        "compact` with --data for each drive; never remove files of .drumlin";
+  }
   return facts.disk.limited_by_inodes ? naming_inodes(facts.disk, std::move(finding))
                                       : naming_small_bodies(facts, std::move(finding));
 }

@@ -28,7 +28,8 @@ Result<DriveLabel> label_from(const boost::json::value& json) {
                   .access_key = text("access_key"),
                   .secret_key = text("secret_key"),
                   .as_minio = json.at("as_minio").as_bool()},
-                 NodeId(json.at("node").to_number<uint32_t>())};
+                 NodeId(json.at("node").to_number<uint32_t>()),
+                 json.at("used").as_bool()};
   for (const boost::json::value& place : json.at("drives").as_array()) {
     out.machine.places.push_back(
         {std::string(place.at("path").as_string()), place.at("mount_point").as_bool()});
@@ -54,6 +55,7 @@ std::string DriveLabel::encode() const {
                                 {"secret_key", machine.secret_key},
                                 {"machine", machine.id},
                                 {"node", node.value()},
+                                {"used", is_used},
                                 {"drives", std::move(drives)},
                                 {"cluster_name", machine.cluster_name},
                                 {"cluster_secret", machine.cluster_secret},

@@ -36,6 +36,7 @@ struct MachineRecord {
 struct DriveLabel {
   MachineRecord machine;
   NodeId node;
+  bool is_used = false;  // its node has been ready, so a drive without its data has lost it
   bool operator==(const DriveLabel&) const = default;
 
   [[nodiscard]] std::string encode() const;

@@ -8,6 +8,7 @@
 #include "minio/start.h"
 #include "server/config/directories.h"
 #include "server/config/local_dir.h"
+#include "server/config/running_node.h"
 
 namespace drumlin::server {
 namespace {
@@ -62,6 +63,14 @@ Status take_record(const MachineRecord& record, Settings& settings) {
     if (record.as_minio && !settings.given.contains(each.setting))
       DRUMLIN_TRY(apply_setting(each.setting, each.value, settings));
   }
+  return {};
+}
+
+Status take_stored_keys(const std::string& directory, Settings& settings) {
+  if (has_given_keys(settings)) return {};
+  DRUMLIN_ASSIGN(const DriveLabel label, read_drive_label(directory));
+  settings.config.access_key = label.machine.access_key;
+  settings.config.secret_key = label.machine.secret_key;
   return {};
 }
 
@@ -122,6 +131,15 @@ MachineRecord with_given_secrets(MachineRecord record, const Settings& given) {
   return record;
 }
 
+void apply_defaults_for_drives(Settings& settings, size_t drives) {
+  node::Config& config = settings.config;
+  if (!settings.given.contains("node.host_nodes"))
+    config.host_nodes = static_cast<uint32_t>(drives);
+  if (!settings.given.contains("timers.tick_ms")) config.timers.tick = kTickForDrives;
+  // Only root can read what crosses loopback, and peers still prove that they know the secret.
+  if (!settings.given.contains("cluster.tls")) config.peer_tls = false;
+}
+
 Result<Settings> machine_settings(const Settings& given, const MachineRecord& record) {
   Settings out = given;
   DRUMLIN_TRY(take_record(record, out));
@@ -131,11 +149,7 @@ Result<Settings> machine_settings(const Settings& given, const MachineRecord& re
   DRUMLIN_ASSIGN(config.members, members_on_loopback(config, record.places.size()));
   config.machine_api_port = config.api_port;
   config.shares_s3_port = true;
-  if (!given.given.contains("node.host_nodes"))
-    config.host_nodes = static_cast<uint32_t>(config.members.size());
-  if (!given.given.contains("timers.tick_ms")) config.timers.tick = kTickForDrives;
-  // Only root can read what crosses loopback, and peers still prove that they know the secret.
-  if (!given.given.contains("cluster.tls")) config.peer_tls = false;
+  apply_defaults_for_drives(out, config.members.size());
   out.marks_as_minio = false;
   out.directories.clear();
   config.id = NodeId(1);
@@ -160,27 +174,27 @@ Settings node_settings(Settings common, const std::string& directory, NodeId nod
   return common;
 }
 
-Status take_stored_keys(Settings& settings) {
-  if (has_given_keys(settings)) return {};
-  const std::vector<std::string> directories =
-      settings.directories.empty() ? std::vector{settings.data_dir} : settings.directories;
+Status find_server_on_drives(Settings& settings) {
+  if (settings.directories.empty()) return take_stored_keys(settings.data_dir, settings);
   Status failure;
-  for (const std::string& directory : directories) {
+  for (const std::string& directory : settings.directories) {
     // A drive that hangs must not hold up the command.
     const auto has_label = [&] {
       return read_drive_label(directory).is(Code::kNotFound) ? "no" : "yes";
     };
-    if (directories.size() > 1 && host::run_with_timeout(has_label, kLabelTimeout) != "yes")
-      continue;
-    const auto label = read_drive_label(directory);
-    if (label.ok()) {
-      settings.config.access_key = label->machine.access_key;
-      settings.config.secret_key = label->machine.secret_key;
-      return {};
-    }
-    if (!label.is(Code::kNotFound)) failure = label.status();
+    if (host::run_with_timeout(has_label, kLabelTimeout) != "yes") continue;
+    failure = take_stored_keys(directory, settings);
+    Settings of_drive = settings;
+    of_drive.data_dir = directory;
+    RunningNode running = find_running_node(of_drive);
+    if (!failure.ok() || running.settings.empty()) continue;
+    if (running.settings.contains("ports.api"))
+      running.settings["ports.api"] = running.machine_api_port;
+    for (const auto& [name, value] : running.settings)
+      DRUMLIN_TRY(apply_setting(name, value, settings));
+    return {};
   }
-  return failure;
+  return has_given_keys(settings) ? Status() : failure;
 }
 
 }  // namespace drumlin::server

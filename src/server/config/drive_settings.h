@@ -20,12 +20,15 @@ MachineRecord new_machine_record(const Settings& given);
 // come back at a start without any.
 MachineRecord with_given_secrets(MachineRecord record, const Settings& given);
 
+// Changes the settings that have other defaults there, unless they were given.
+void apply_defaults_for_drives(Settings& settings, size_t drives);
 // What all nodes have in common, validated, with the id and the ports of node 1.
 Result<Settings> machine_settings(const Settings& given, const MachineRecord& record);
 // Those of one node. `common` is from machine_settings().
 Settings node_settings(Settings common, const std::string& directory, NodeId node);
 
-// For a command without keys: takes those of the first of its directories that has any. Blocks.
-Status take_stored_keys(Settings& settings);
+// For a command: takes the keys that it lacks from the first of its directories that has any. With
+// several directories, also the addresses that it was not given. Blocks.
+Status find_server_on_drives(Settings& settings);
 
 }  // namespace drumlin::server

@@ -17,6 +17,8 @@ namespace {
 constexpr std::array<std::string_view, 4> kAddressSettings = {"node.listen", "ports.s3",
                                                               "ports.api", "ports.peer"};
 
+constexpr std::string_view kMachineApiPort = "machine.api";
+
 // Links stay unresolved, because certificates are often renewed by changing one.
 std::string from_anywhere(const std::string& path) {
   return path.empty() || path.starts_with('/') ? path : host::absolute_path(".") + "/" + path;
@@ -38,6 +40,8 @@ std::string note_for_clients(const Settings& settings) {
   auto noted = settings_for_clients(settings.config);
   // A node that joins learns its region later.
   if (!settings.given.contains("node.region")) noted.erase("node.region");
+  if (settings.config.is_drive_of_machine())
+    noted[std::string(kMachineApiPort)] = std::to_string(settings.config.machine_api_port);
   std::string out;
   for (const auto& [name, value] : noted)
     out += fmt::format("{}={}\n", name, value);
@@ -57,6 +61,7 @@ RunningNode find_running_node(const Settings& given) {
   for (const std::string_view line : split(note.text, '\n')) {
     const size_t equals = line.find('=');
     const std::string name(line.substr(0, equals));
+    if (name == kMachineApiPort) out.machine_api_port = line.substr(equals + 1);
     if (equals == std::string_view::npos || !own.contains(name)) continue;
     const std::string value(line.substr(equals + 1));
     if (!is_given(name)) {

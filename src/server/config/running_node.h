@@ -17,6 +17,7 @@ struct RunningNode {
   // Its settings that the command was not given. None if they are unknown, or if the command was
   // given another address, and so means another node.
   std::map<std::string, std::string> settings = {};
+  std::string machine_api_port = {};  // of a node on one of several drives
 };
 // Looks in `given.data_dir`, which may be a local node's (local_dir.h). Blocks.
 RunningNode find_running_node(const Settings& given);

@@ -190,8 +190,8 @@ Status explain_missing_keys(const Settings& settings, const RunningNode& running
   }
   return bad_input(
       "auth.access_key and auth.secret_key must be set, with --config FILE or in the environment; "
-      "or run this where "
-      "`drumlin server` has made a node (there is none in " +
+      "or run this where `drumlin server` has made a node, or name one of its directories with "
+      "--data (there is none in " +
       settings.data_dir + "). The package's file is /etc/drumlin/drumlin.toml");
 }
 
@@ -238,6 +238,10 @@ Status read_unchecked_settings(const Sources& given, Settings& settings) {
     find_local(sources, Role::kNode, settings).ignore();
   DRUMLIN_TRY(minio.apply_settings(settings));
   if (!settings.local_dir.empty()) settings.data_dir = settings.local_dir;
+  if (!settings.directories.empty()) {
+    apply_defaults_for_drives(settings, settings.directories.size());
+    settings.data_dir.clear();
+  }
   if (!settings.config.members.empty()) find_id(Role::kNode, settings).ignore();
   return {};
 }
@@ -260,7 +264,7 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
   DRUMLIN_ASSIGN(MinioStart minio, MinioStart::read(sources, role));
   DRUMLIN_TRY(minio.apply_directory_and_keys(settings));
   const bool on_drives = !settings.directories.empty() || has_drive_label(settings.data_dir);
-  if (on_drives && role == Role::kClient) DRUMLIN_TRY(take_stored_keys(settings));
+  if (on_drives && role == Role::kClient) DRUMLIN_TRY(find_server_on_drives(settings));
   if (sources.config_file.empty() && !on_drives) DRUMLIN_TRY(find_local(sources, role, settings));
   for (const auto& [name, value] : running.settings)
     DRUMLIN_TRY(apply_setting(name, value, settings));

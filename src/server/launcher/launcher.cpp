@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <utility>
 
 #include "base/format/archive.h"
@@ -205,6 +206,7 @@ class Launcher final : Supervisor::Actions {
     print(fmt::format("Drumlin {}, {} drives: {}\n", kVersion, record.places.size(),
                       join(given_.directories, " ")));
     if (host::stderr_is_terminal()) print("Logs   in .drumlin/data.log on each drive\n");
+    warn_of_shared_file_systems();
     const std::string& file = given_.config_file;
     Supervisor supervisor({given_.directories, record,
                            file.empty() ? "" : " --config " + shell_word(plain_path(file))},
@@ -227,6 +229,19 @@ class Launcher final : Supervisor::Actions {
     const int failed = fail_launcher(supervisor.check());
     stop_nodes();
     return failed;
+  }
+
+  void warn_of_shared_file_systems() const {
+    std::map<uint64_t, std::vector<std::string>> paths;
+    for (size_t i = 0; i < probes_.size(); ++i) {
+      const std::optional<DriveProbe>& probe = probes_[i];
+      if (probe && probe->has_label) paths[probe->file_system].push_back(given_.directories[i]);
+    }
+    for (const auto& [file_system, sharing] : paths) {
+      if (sharing.size() == 1) continue;
+      tell_operator("warning: " + join(sharing, " ") +
+                    " are on one file system, so the loss of that disk loses data");
+    }
   }
 
   [[nodiscard]] std::string label_in_use() const {
@@ -269,7 +284,6 @@ class Launcher final : Supervisor::Actions {
     }
   }
 
-  // The nodes that do not end in time die with this process.
   int stop_nodes() {
     stop_signal_ = 0;
     for (const NodeProcess& each : nodes_) {
@@ -278,11 +292,16 @@ class Launcher final : Supervisor::Actions {
     const Instant limit = host::monotonic_now() + common_.config.limits.stop_timeout + kStopMargin;
     const auto runs = [](NodeProcess& each) { return each.process && !each.process->poll(); };
     while (std::ranges::any_of(nodes_, runs) && host::monotonic_now() < limit) {
-      if (const int second = signals_.next(kStartRound).stop) return kSignalExitCode + second;
+      const int second = signals_.next(kStartRound).stop;
+      if (second == 0) continue;
+      for (size_t i = 0; i < nodes_.size(); ++i)
+        kill_node(i);
+      return kSignalExitCode + second;
     }
     for (size_t i = 0; i < nodes_.size(); ++i) {
-      if (runs(nodes_[i]))
-        tell_operator("the node on the drive " + given_.directories[i] + " hangs, and is killed");
+      if (!runs(nodes_[i])) continue;
+      tell_operator("the node on the drive " + given_.directories[i] + " hangs, and is killed");
+      kill_node(i);
     }
     return 0;
   }
@@ -297,7 +316,11 @@ class Launcher final : Supervisor::Actions {
       if (label->node != node) return link.fail({Code::kAborted, "the drive has changed"});
       const Settings own = node_settings(common_, directory, node);
       const Status ended = run_node(own, own.config, &link);
-      return ended.ok() ? 0 : link.fail(ended);
+      if (!ended.is(Code::kRefused)) return ended.ok() ? 0 : link.fail(ended);
+      tell_operator(directory + ": " + ended.message());
+      return link.fail({Code::kRefused,
+                        "the others refuse this drive, as if it was replaced or is an older copy: "
+                        "mount the present one"});
     });
     if (started.ok()) {
       nodes_[drive].process = std::move(*started);
@@ -309,7 +332,7 @@ class Launcher final : Supervisor::Actions {
     if (const auto& process = nodes_.at(drive).process) process->ask_to_stop();
   }
   void kill_node(size_t drive) override {
-    if (const auto& process = nodes_.at(drive).process) process->kill();
+    if (auto& process = nodes_.at(drive).process) process->kill();
   }
   void abandon_node(size_t drive) override {
     if (auto& process = nodes_.at(drive).process) abandoned_.push_back(std::move(*process));

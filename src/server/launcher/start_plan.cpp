@@ -173,8 +173,9 @@ Result<std::optional<StartPlan>> plan_start(const Settings& given,
   for (const SeenDrive& drive : drives) {
     if (drive.label) machines[drive.label->machine.id].push_back(&drive);
   }
-  const bool has_data =
-      std::ranges::any_of(drives, [](const SeenDrive& drive) { return drive.probe.has_store(); });
+  const bool has_data = std::ranges::any_of(drives, [](const SeenDrive& drive) {
+    return drive.probe.has_store() || (drive.label && drive.label->is_used);
+  });
   if (drives.size() < probes.size() && (is_patient || !has_data)) return std::optional<StartPlan>();
   DRUMLIN_ASSIGN(StartPlan plan, has_data ? plan_later_start(given, drives, machines)
                                           : plan_first_start(given, drives, machines));

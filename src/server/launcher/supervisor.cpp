@@ -36,12 +36,14 @@ void Supervisor::on_probe(size_t drive, DriveProbe probe) {
   const auto label = DriveLabel::decode(probe.label);
   const bool is_own = label.ok() && label->machine.id == record_.id &&
                       label->machine.places.size() == record_.places.size();
+  own.has_lost_data = is_own && label->is_used && !probe.has_store();
+  const bool may_run = is_own && !own.has_lost_data;
   // The failures of another disk say nothing about this one.
-  if (is_own && (!own.label || !own.probe || !is_same_directory(*own.probe, probe))) {
+  if (may_run && (!own.label || !own.probe || !is_same_directory(*own.probe, probe))) {
     own.failure.clear();
-    own.pause = own.next_start = {};
+    own.pause = own.next_start = own.next_label_update = {};
   }
-  own.label = is_own ? std::optional(*label) : std::nullopt;
+  own.label = may_run ? std::optional(*label) : std::nullopt;
   own.other_machine = label.ok() && !is_own ? label->machine.id : "";
   own.probe = std::move(probe);
   own.probed_at = now_;
@@ -154,12 +156,13 @@ void Supervisor::update_label(size_t index) {
     return each.process && fitness_of(each) != Fitness::kReady &&
            now_ - each.process->started_at < kStaleReport;
   };
-  if (own.label->machine == record_ || now_ < own.next_label_update ||
+  const DriveLabel wanted{record_, own.label->node, /*is_used=*/true};
+  if (*own.label == wanted || now_ < own.next_label_update ||
       std::ranges::any_of(drives_, is_starting)) {
     return;
   }
   own.next_label_update = now_ + kLabelRetry;
-  actions_.write_label(index, {DriveLabel{record_, own.label->node}.encode(), *own.probe});
+  actions_.write_label(index, {wanted.encode(), *own.probe});
 }
 
 // One node at a time, so that metrics and commands that poll see the same node each time.

@@ -78,7 +78,8 @@ class Supervisor {
     std::optional<DriveProbe> probe = {};
     Duration probed_at{};
     std::optional<DriveLabel> label = {};  // only if it is of this machine
-    std::string other_machine = {};        // otherwise the id in its label
+    bool has_lost_data = false;            // then it counts as having no label
+    std::string other_machine = {};        // the id in a foreign label
     std::optional<Process> process = {};
     std::string failure = {};  // of its last process, until another one serves
     Duration pause{};          // after the last failure

@@ -68,9 +68,9 @@ node::MachineDrive Supervisor::describe_unlabelled(const Drive& drive, NodeId no
   };
   if (!probe.error.empty())
     return with("cannot be read: " + probe.error, "check the drive and its mount. " + if_lost);
-  if (DriveLabel::decode(probe.label).ok() || probe.has_single_node)
+  if (!drive.other_machine.empty() || probe.has_single_node)
     return with("belongs to another server", "mount the right drive. " + if_lost);
-  if (probe.has_label || probe.has_store()) {
+  if ((probe.has_label && !drive.has_lost_data) || probe.has_store()) {
     return with("cannot be used, because " + probe.why_no_label(),
                 fmt::format("move {} away, and run {}", drive_home(drive.path), replace));
   }
@@ -86,8 +86,9 @@ node::MachineDrive Supervisor::describe_unlabelled(const Drive& drive, NodeId no
     return with("is empty, and the server may not write to it",
                 "mount the old drive; or give a new one to the server's user, and run " + replace);
   }
+  const char* const emptiness = drive.has_lost_data ? "has lost its data" : "is empty";
   node::MachineDrive out =
-      with(probe.write_error.empty() ? "is empty" : "cannot be labelled: " + probe.write_error,
+      with(probe.write_error.empty() ? emptiness : "cannot be labelled: " + probe.write_error,
            "mount the old drive. Only if that is lost for good: " + replace);
   out.may_be_formatted = true;
   return out;

@@ -10,7 +10,9 @@ import socket
 import subprocess
 
 from support import small_disks
+from support.minio import clean_environment
 from support.on_drives import BUCKET, KEYS, OnDrives
+from support.world import BINARY
 
 from growing import wait_until  # isort: skip
 
@@ -79,6 +81,35 @@ class Losses(OnDrives):
         (self.faults / "frozen").unlink()
         self.replace(drive)
 
+    def test_a_node_that_cannot_die_gives_up_its_ports(self) -> None:
+        first, *_ = drives = self.mount_drives()
+        image = self.home / "image"
+        with image.open("wb") as file:
+            file.truncate(500 << 20)
+        second_path = self.home / "frozen"
+        second_path.mkdir()
+        commands: list[list[str | pathlib.Path]] = [
+            ["mkfs.ext4", "-q", image], ["mount", "-o", "loop", image, second_path], ["mount", "--bind", second_path, first]]
+        if not shutil.which("mkfs.ext4") or any(subprocess.run(each, check=False).returncode for each in commands):
+            self.skipTest("no ext4 on a loop device")
+        self.start(*drives)
+        self.s3().create_bucket(Bucket=BUCKET)
+        (node,) = [pid for pid in self.children() if any(
+            os.readlink(each).startswith(f"{first}/.drumlin/data") for each in pathlib.Path(f"/proc/{pid}/fd").iterdir())]
+        subprocess.run(["fsfreeze", "--freeze", second_path], check=True)
+        self.addCleanup(subprocess.run, ["fsfreeze", "--unfreeze", second_path], check=True)
+        for number in range(4):
+            self.put(self.s3(), f"frozen-{number}")
+        os.kill(node, signal.SIGKILL)
+        wait_until("the launcher gives it up", lambda: "it hangs on its drive" in self.said())
+        self.exchange(first)
+        self.await_condition(f"{first} is empty")
+        self.admin("replace", first)
+        for number in range(20):
+            self.put(self.s3(), f"new-connection-{number}")
+        self.check_all()
+        self.stop()
+
     def test_two_lost_drives_need_consent_and_the_console_stays(self) -> None:
         drives = self.mount_drives()
         self.start(*drives)
@@ -115,7 +146,9 @@ class Processes(OnDrives):
         self.start(*drives)
         keys = re.findall(r"(?:access|secret) key (\S+)", self.said())
         self.s3(*keys).create_bucket(Bucket=BUCKET)
-        self.assertIn(BUCKET, self.admin("buckets", "--data", self.home / "d{1...3}"))
+        without_port = subprocess.run([BINARY, "admin", "buckets", "--data", self.home / "d{1...3}"], timeout=60,
+                                      env=clean_environment(), capture_output=True, text=True, check=False)
+        self.assertIn(BUCKET, without_port.stdout, without_port.stderr)
         self.stop()
         self.variables = dict(KEYS)
         self.start(*drives)
@@ -123,6 +156,9 @@ class Processes(OnDrives):
         wait_until("the labels lose the keys", lambda: all(
             keys[1] not in (drive / ".drumlin/drive.json").read_text() for drive in drives))
         self.stop()
+        for drive in drives:
+            shutil.rmtree(drive / ".drumlin/data")
+        self.assertIn("has lost its data", self.run_drumlin("server", *drives, timeout=30).stderr)
         self.variables = {}
         self.assertIn("give them again", self.run_drumlin("server", *drives).stderr)
 

@@ -23,6 +23,7 @@ struct FourDrives final : Supervisor::Actions {
   void start_node(size_t drive, NodeId node) override {
     done += fmt::format("start {} on /d{};", node.value(), drive + 1);
     reports.at(drive) = Fitness::kReady;
+    probes.at(drive).store_inode = 7;
   }
   void stop_node(size_t drive) override { done += fmt::format("stop /d{};", drive + 1); }
   void kill_node(size_t drive) override { done += fmt::format("kill /d{};", drive + 1); }
@@ -106,7 +107,19 @@ TEST(Supervisor, AMountPointWithoutItsDriveIsNeverLabelled) {
   EXPECT_EQ(machine.run_for(1s), "start 3 on /d3;");
 }
 
-TEST(Supervisor, NorIsOneThatHasAnotherPathNow) {
+TEST(Supervisor, ADriveThatHasKeptOnlyItsLabelIsReplacedLikeAnEmptyOne) {
+  FourDrives machine;
+  machine.run_for(1s);
+  machine.probes[2].store_inode = 0;
+  EXPECT_EQ(machine.run_for(1s), "stop /d3;");
+  machine.end(2);
+  EXPECT_EQ(machine.run_for(1min), "");
+  EXPECT_EQ(machine.drive(2).problem, "the drive /d3 has lost its data");
+  machine.supervisor.on_format_request(NodeId(3));
+  EXPECT_EQ(machine.run_for(100ms), "start 3 on /d3;");
+}
+
+TEST(Supervisor, AMountPointIsRecognizedAtAnotherPath) {
   FourDrives machine({used_drive(1), used_drive(2), used_drive(4), empty_drive(9)});
   machine.probes[0].parent_file_system = 9;
   machine.probes[3].is_mount_point = false;
