@@ -37,6 +37,7 @@ nav:
   - Operate:
       - PRODUCTION.md
       - INSTALLING.md
+      - DRIVES.md
       - KUBERNETES.md
       - CONFIGURING.md
       - SETUP.md

@@ -9,7 +9,7 @@
 namespace drumlin::node {
 namespace {
 
-constexpr Duration kMaxSilenceWait = 20s;
+constexpr Duration kMaxSilenceWait = 40s;
 constexpr Duration kSilencePoll = 500ms;
 
 // The nodes are down, so the leaders already count without their fragments. They also know of
@@ -51,15 +51,19 @@ Result<schema::AcceptedLoss> RecoveryAdmin::on(const api::AcceptLoss& request) c
 Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) const {
   const std::vector<NodeId> lost(request.nodes.begin(), request.nodes.end());
   MachineDrives drives = drives_of(machine);
-  // The launcher knows that such a drive is gone, but the peers need some seconds of silence.
+  // The launcher knows that such a drive is gone, but the peers need some seconds of silence, and
+  // new leaders must count their fragments.
   const bool are_empty = !lost.empty() && std::ranges::all_of(lost, [&](NodeId node) {
     return drive_of(drives, node) != nullptr && drive_of(drives, node)->may_be_formatted;
   });
   const Instant limit = after(runtime.clock(), kMaxSilenceWait);
-  while (are_empty && runtime.clock().now() < limit &&
-         !replacement.replace(lost, request.accept_loss, /*dry_run=*/true).ok()) {
+  const auto knows_cost = [&] {
+    return replacement.replace(lost, request.accept_loss, /*dry_run=*/true).ok() &&
+           (lost.size() > 1 || registry.get().coding.changes == 0 ||
+            loss_by_counts(reports.survey(), registry.get().shards.size()).ok());
+  };
+  while (are_empty && runtime.clock().now() < limit && !knows_cost())
     DRUMLIN_TRY(runtime.sleep_for(kSilencePoll));
-  }
   drives = drives_of(machine);
   if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
   std::string coded_loss;

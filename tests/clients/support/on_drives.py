@@ -2,7 +2,7 @@
 
 import concurrent.futures
 import contextlib
-import hashlib
+import io
 import json
 import os
 import pathlib
@@ -130,8 +130,10 @@ class OnDrives(unittest.TestCase):
         self.keys.append(key)
 
     def check(self, s3: typing.Any, key: str) -> None:
-        body = s3.get_object(Bucket=BUCKET, Key=key)["Body"].read()
-        self.assertEqual(hashlib.sha256(body).digest(), hashlib.sha256(body_of(key)).digest(), key)
+        """Unlike get_object(), this also retries if the node halts in the middle of its answer."""
+        body = io.BytesIO()
+        s3.download_fileobj(BUCKET, key, body)
+        self.assertTrue(body.getvalue() == body_of(key), key)
 
     def check_all(self) -> None:
         s3 = self.s3()
