@@ -121,7 +121,7 @@ class Completion(unittest.TestCase):
         self.assertEqual(self.complete("drumlin server --set log.level=in"), [""])
 
     def test_choices(self) -> None:
-        self.assertEqual(self.complete("drumlin admin coding "), ["4+2", "8+3", "off"])
+        self.assertEqual(self.complete("drumlin admin coding "), ["2+2", "4+2", "8+3", "off"])
         self.assertEqual(self.complete("drumlin export --format j"), ["jsonl"])
 
     def test_files(self) -> None:

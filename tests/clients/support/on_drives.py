@@ -73,7 +73,7 @@ class OnDrives(unittest.TestCase):
             server = subprocess.Popen(
                 [BINARY, "server", "--port", str(self.port), "--set=cluster.shards=16", *map(str, words)], cwd=self.home,
                 env=clean_environment() | self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True)
+                start_new_session=True, preexec_fn=cluster.end_with_parent)  # noqa: PLW1509
         self.server = server
         wait_until("the server is ready", lambda: server.poll() is not None or "Ready." in self.said())
         self.assertIsNone(server.poll(), self.said())
