@@ -47,7 +47,8 @@ def sweep(harness: Harness, options: argparse.Namespace, world: cluster.Cluster,
             first_rate = turns[counts[0]][0]["per_second"] if turns[counts[0]] else 0
             latency = count / first_rate if first_rate else 0
             bucket = f"{cell['bucket']}-{number}-{count}" if cell.get("new_bucket") else cell["bucket"]
-            result = harness.measure(world, {**cell, "bucket": bucket, "connections": count, "warm_up": max(options.warm_up, latency),
+            result = harness.measure(world, {**cell, "bucket": bucket, "connections": count,
+                                             "warm_up": max(options.warm_up, latency),
                                              "seconds": max(options.seconds, 2 * latency)})
             harness.show(result, "")
             turns[count].append(result)

@@ -36,7 +36,8 @@ class SameDrives(OnDrives):
                               ("old/", "s/")):
             command = command.replace(example, real)
         program, *words = shlex.split(command)
-        done = subprocess.run([*([BINARY] if program == "drumlin" else old.mc.command), *words], cwd=self.home, timeout=240,
+        start = [BINARY] if program == "drumlin" else old.mc.command
+        done = subprocess.run([*start, *words], cwd=self.home, timeout=240,
                               env=old.environment() | self.variables, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
 

@@ -89,15 +89,17 @@ class Losses(OnDrives):
         second_path = self.home / "frozen"
         second_path.mkdir()
         commands: list[list[str | pathlib.Path]] = [
-            ["mkfs.ext4", "-q", image], ["mount", "-o", "loop", image, second_path], ["mount", "--bind", second_path, first]]
+            ["mkfs.ext4", "-q", image], ["mount", "-o", "loop", image, second_path],
+            ["mount", "--bind", second_path, first]]
         if not shutil.which("mkfs.ext4") or any(subprocess.run(each, check=False).returncode for each in commands):
             self.skipTest("no ext4 on a loop device")
         self.start(*drives)
         self.s3().create_bucket(Bucket=BUCKET)
         (node,) = [pid for pid in self.children() if any(
-            os.readlink(each).startswith(f"{first}/.drumlin/data") for each in pathlib.Path(f"/proc/{pid}/fd").iterdir())]
+            each.readlink().is_relative_to(first / ".drumlin/data")
+            for each in pathlib.Path(f"/proc/{pid}/fd").iterdir())]
         subprocess.run(["fsfreeze", "--freeze", second_path], check=True)
-        self.addCleanup(subprocess.run, ["fsfreeze", "--unfreeze", second_path], check=True)
+        self.addCleanup(subprocess.call, ["fsfreeze", "--unfreeze", str(second_path)])
         for number in range(4):
             self.put(self.s3(), f"frozen-{number}")
         os.kill(node, signal.SIGKILL)

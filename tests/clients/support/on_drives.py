@@ -49,7 +49,7 @@ class OnDrives(unittest.TestCase):
         drives = [self.home / f"d{number}" for number in range(1, count + 1)]
         for drive in drives:
             mount(str(drive), mib)
-            self.addCleanup(subprocess.run, ["umount", "--lazy", "--quiet", drive], check=False)
+            self.addCleanup(subprocess.call, ["umount", "--lazy", "--quiet", str(drive)])
         return drives
 
     def use_faults(self) -> None:
@@ -71,9 +71,9 @@ class OnDrives(unittest.TestCase):
     def start(self, *words: object) -> subprocess.Popen[bytes]:
         with self.log.open("wb") as log:
             server = subprocess.Popen(
-                [BINARY, "server", "--port", str(self.port), "--set=cluster.shards=16", *map(str, words)], cwd=self.home,
-                env=clean_environment() | self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True, preexec_fn=cluster.end_with_parent)  # noqa: PLW1509
+                [BINARY, "server", "--port", str(self.port), "--set=cluster.shards=16", *map(str, words)],
+                cwd=self.home, env=clean_environment() | self.variables, stdin=subprocess.DEVNULL, stdout=log,
+                stderr=log, start_new_session=True, preexec_fn=cluster.end_with_parent)  # noqa: PLW1509
         self.server = server
         wait_until("the server is ready", lambda: server.poll() is not None or "Ready." in self.said())
         self.assertIsNone(server.poll(), self.said())
@@ -96,7 +96,8 @@ class OnDrives(unittest.TestCase):
 
     def children(self) -> list[int]:
         assert self.server is not None
-        return [int(pid) for pid in pathlib.Path(f"/proc/{self.server.pid}/task/{self.server.pid}/children").read_text().split()]
+        listed = pathlib.Path(f"/proc/{self.server.pid}/task/{self.server.pid}/children").read_text()
+        return [int(pid) for pid in listed.split()]
 
     def s3(self, access_key: str = ROOT_USER, secret_key: str = ROOT_PASSWORD) -> typing.Any:
         """With the usual retries of the AWS SDKs."""
