@@ -90,8 +90,7 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kRotFiles:
       return node(fault.a) && fault.c <= 1000;
     case FaultKind::kCoding:
-      return node(fault.a) && (fault.b == 0 || fault.b == 2 || fault.b == 4 || fault.b == 8) &&
-             fault.c <= 1;
+      return node(fault.a) && fault.b % 2 == 0 && fault.b != 6 && fault.b <= 8 && fault.c <= 1;
     case FaultKind::kJoin:
       return node(fault.a) && fault.a > plan.founders();
     case FaultKind::kMoveReplica:

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "node/merged_listener.h"
+#include "node/ports/merged_listener.h"
 
 namespace drumlin::node {
 namespace {

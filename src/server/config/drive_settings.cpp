@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "host/subprocess.h"
+#include "host/processes/subprocess.h"
 #include "minio/start.h"
 #include "server/config/directories.h"
 #include "server/config/local_dir.h"

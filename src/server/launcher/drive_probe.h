@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "host/subprocess.h"
+#include "host/processes/subprocess.h"
 #include "server/config/drive_label.h"
 
 namespace drumlin::server {

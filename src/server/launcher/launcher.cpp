@@ -27,8 +27,8 @@ namespace {
 
 constexpr Duration kStartRound = 20ms;
 constexpr Duration kRound = 100ms;
-constexpr Duration kStartPatience = 5s;  // for drives that have not answered
-constexpr Duration kStopMargin = 20s;    // beyond limits.stop_timeout_ms
+constexpr Duration kDriveTimeout = 5s;  // for drives that have not answered
+constexpr Duration kStopMargin = 20s;   // beyond limits.stop_timeout_ms
 constexpr int kUsageExitCode = 2;
 constexpr int kSignalExitCode = 128;  // plus the signal's number
 
@@ -138,9 +138,9 @@ class Launcher final : Supervisor::Actions {
 
   Result<StartPlan> await_plan() {
     for (Duration waited{}; stop_signal_ == 0;) {
-      const bool was_patient = waited < kStartPatience;
+      const bool was_patient = waited < kDriveTimeout;
       waited += next_round(kStartRound);
-      const bool is_patient = waited < kStartPatience;
+      const bool is_patient = waited < kDriveTimeout;
       DRUMLIN_ASSIGN(std::optional<StartPlan> plan, plan_start(given_, probes_, is_patient));
       if (plan) return std::move(*plan);
       for (size_t i = 0; i < probes_.size() && was_patient && !is_patient; ++i) {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "host/subprocess.h"
+#include "host/processes/subprocess.h"
 #include "node/machine.h"
 
 namespace drumlin::server {

@@ -1,4 +1,4 @@
-#include "host/subprocess.h"
+#include "host/processes/subprocess.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -71,8 +71,8 @@ class Subprocess {
   std::optional<int> exit_code_;  // from then on, `pid_` may name another process
 };
 
-// Runs `work`, which may hang on a drive, in a Subprocess without standard streams. Nothing if it has
-// not returned after `wait`. REQUIRES: this process has one thread, and the result is not empty.
+// Runs `work`, which may hang on a drive, in a Subprocess without standard streams. Nothing if it
+// has not returned after `wait`. REQUIRES: this process has one thread; the result is not empty.
 std::optional<std::string> run_with_timeout(const std::function<std::string()>& work,
                                             Duration wait);
 

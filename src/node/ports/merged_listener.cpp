@@ -1,4 +1,4 @@
-#include "node/merged_listener.h"
+#include "node/ports/merged_listener.h"
 
 #include <array>
 #include <utility>
