@@ -73,7 +73,7 @@ class Losses(OnDrives):
                 subprocess.run(["mount", "--bind", drive, path], check=True)
         self.start(*sorted(moved))
         self.check_all()
-        self.await_condition(f"{moved[0]} is empty")
+        self.await_condition(f"{moved[0]} is not mounted")
         self.stop()
 
     def replace_after_thaw(self, drive: pathlib.Path) -> None:
