@@ -119,4 +119,4 @@ ANSWER(Replacement, "",
   ADDED(size_t, restarted, "Shards without a majority that go on on the other nodes.")
   ADDED(size_t, unreadable_bodies, "Coded bodies with too few fragments without these nodes.")
   ADDED(std::string, loss, "What is given up, in lines for people.")
-  OPTIONAL(Strings, drives, "The directories of these nodes, if the server was started on several."))
+  OPTIONAL(Strings, drives, "Their directories, if the server was started on several."))

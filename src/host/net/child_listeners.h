@@ -1,6 +1,6 @@
 // ChildListeners: lets a parent close the listening sockets of its child. A killed process keeps
 // them while one of its threads is stuck on a drive. The kernel would then give it connections that
-// nobody accepts, and its successor could not have its ports.
+// it never accepts, and the process that replaces it could not bind the same ports.
 #pragma once
 
 #include <utility>

@@ -26,7 +26,7 @@ struct Settings {
   // absolute, and without patterns.
   std::vector<std::string> directories;
   bool beside_minio = false;
-  std::string config_file;        // empty: there is none
+  std::string config_file;        // the path given with --config, if any
   uint32_t reactors = 0;          // of the daemon; 0: by the number of cores
   std::string ca_file;            // of the admin commands: whom to believe, see cli/data/remotes.h
   std::string local_dir;          // of a node without a configuration, see local_dir.h; else empty

@@ -117,7 +117,8 @@ void Supervisor::check_process(size_t index, Duration elapsed) {
   }
   const DriveProbe& now = *own.probe;
   if (!process.drive.has_store()) process.drive.store_inode = now.store_inode;
-  // A node goes on writing to files that were removed or unmounted, and would count as a copy.
+  // Open files stay writable after their drive is emptied or unmounted. The node must be stopped,
+  // or it would acknowledge writes that no mounted drive holds.
   const bool is_gone = now.error.empty() && (!own.label || own.label->node != process.node ||
                                              !is_same_directory(now, process.drive) ||
                                              now.store_inode != process.drive.store_inode);
