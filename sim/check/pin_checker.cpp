@@ -50,7 +50,8 @@ void PinChecker::applied(const AppliedCommands::Entry& entry) {
   }
   if (get_if<shard::BeginBody>(&payload) != nullptr ||
       get_if<shard::BeginLocalCopy>(&payload) != nullptr ||
-      get_if<shard::BeginCopy>(&payload) != nullptr) {
+      get_if<shard::BeginCopy>(&payload) != nullptr ||
+      get_if<shard::BeginPack>(&payload) != nullptr) {
     shard.had_bodies = shard.had_bodies || !shard.holds_bodies;
     const auto reply = shard::decode_reply(entry.reply);
     if (reply.ok() && reply->code == Code::kOk &&

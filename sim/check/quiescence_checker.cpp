@@ -13,7 +13,7 @@ namespace {
 
 // Gauges that describe a state, not an amount of work. All others, including any added later, must
 // be 0 on an idle node.
-constexpr std::array<std::string_view, 34> kStates = {
+constexpr std::array<std::string_view, 40> kStates = {
     "drumlin_ready",
     "drumlin_condition",
     "drumlin_fibers",  // listeners and timers have theirs for good
@@ -45,6 +45,13 @@ constexpr std::array<std::string_view, 34> kStates = {
     "drumlin_coding_blocked",
     "drumlin_coding_degraded_bodies",
     "drumlin_coding_fragments_to_restore",
+    // Bodies wait until they fill a pack, and waste until it is worth a copy. PackChecker checks it.
+    "drumlin_packs",
+    "drumlin_packs_live_bytes",
+    "drumlin_packs_waste_bytes",
+    "drumlin_packs_backlog_bodies",
+    "drumlin_packs_backlog_bytes",
+    "drumlin_packs_blocked",
     "drumlin_site_role",
     "drumlin_site_lag_seconds",  // a moment ages until the next one
     "drumlin_site_feed_room_bytes",

@@ -29,6 +29,17 @@ void set_up_sites(const Plan& plan, node::Config& config) {
   config.tier_delete_delay = 8s;  // longer than a read, or than a request is late
 }
 
+void set_up_capacity(const Plan& plan, const NodeSetup& setup, node::Config& config) {
+  for (uint32_t bay = 1; bay <= setup.drives; ++bay)
+    config.drives.push_back(DataDrives::path_of(bay));
+  config.timers.coding_age = std::chrono::milliseconds(plan.coding_age_ms);
+  config.timers.fragment_check = std::chrono::milliseconds(plan.fragment_check_ms);
+  config.limits.coding_bytes_per_s = uint64_t{plan.coding_kib} << 10;
+  config.packs.min_body_bytes = plan.pack_from_bytes;
+  config.packs.max_bodies = plan.pack_bodies;
+  config.packs.min_bytes = uint64_t{plan.pack_bodies} * shard::PackLimits().min_body_bytes;
+}
+
 }  // namespace
 
 node::Config make_config(const Plan& plan, uint32_t site, uint32_t node) {
@@ -107,11 +118,7 @@ node::Config make_config(const Plan& plan, uint32_t site, uint32_t node) {
   config.timers.leader_balance = std::chrono::milliseconds(plan.balance_ms);
   config.timers.audit = std::chrono::milliseconds(plan.audit_ms);
   const NodeSetup setup = plan.setup_of(node);
-  for (uint32_t bay = 1; bay <= setup.drives; ++bay)
-    config.drives.push_back(DataDrives::path_of(bay));
-  config.timers.coding_age = std::chrono::milliseconds(plan.coding_age_ms);
-  config.timers.fragment_check = std::chrono::milliseconds(plan.fragment_check_ms);
-  config.limits.coding_bytes_per_s = uint64_t{plan.coding_kib} << 10;
+  set_up_capacity(plan, setup, config);
   config.peer_tls = plan.peer_tls != 0;
   config.dead_after = std::chrono::milliseconds(plan.dead_after_ms);
   if (plan.zones != 0) config.zone = fmt::format("zone-{}", node % plan.zones);

@@ -109,6 +109,10 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
     "note error of tier",
     "forget retired objects",
     "change doubts",
+    "scan for packs",
+    "hurry packs",
+    "begin pack",
+    "keep pack",
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 

@@ -71,10 +71,14 @@ bool DriveFaults::break_drives(uint32_t max) {
 }
 
 bool DriveFaults::strike(const Fault& fault) {
-  if (fault.kind < FaultKind::kDriveDies || fault.kind > FaultKind::kCoding) return false;
+  if (fault.kind < FaultKind::kDriveDies || fault.kind > FaultKind::kPacking) return false;
   world_.counters().injected(word_of(fault.kind));
   if (fault.kind == FaultKind::kCoding) {
     operator_.choose_coding(fault);
+    return true;
+  }
+  if (fault.kind == FaultKind::kPacking) {
+    operator_.choose_packing(fault);
     return true;
   }
   const auto bay = static_cast<uint32_t>(fault.b);

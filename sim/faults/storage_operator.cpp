@@ -84,6 +84,26 @@ void StorageOperator::try_coding(const Fault& fault, uint32_t node, uint64_t cho
   });
 }
 
+void StorageOperator::choose_packing(const Fault& fault) {
+  try_packing(fault, fault.a, ++packing_choices_);
+}
+
+void StorageOperator::try_packing(const Fault& fault, uint32_t node, uint64_t choice) {
+  if (choice != packing_choices_) return;
+  if (done()) {
+    command(node, [this, fault, choice](node::Node::Parts& parts) {
+      const bool on = fault.b != 0;
+      if (!parts.admin->answer(api::ChangePacking{on, on && fault.c == 1}).ok()) return;
+      world_.counters().effective("packing");
+      if (choice == packing_choices_) ++packing_choices_;
+      if (fault.c == 2) parts.admin->answer(api::CompactSegments{1}).status().ignore();
+    });
+  }
+  world_.at(world_.now() + kCodingRetryDelay, [this, fault, node, choice] {
+    try_packing(fault, 1 + node % cluster_.nodes(), choice);
+  });
+}
+
 // Without `force` the node would give up a drive that it cannot use, as if forced.
 bool StorageOperator::remove(uint32_t node, uint64_t id, bool force) {
   if (!cluster_.takes_commands(node)) return false;

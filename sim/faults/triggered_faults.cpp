@@ -15,6 +15,11 @@ bool is_step_of_coding(const raft::Entry& entry) {
          std::ranges::count(kSteps, shard::kind_name(entry.command())) > 0;
 }
 
+bool is_step_of_packing(const raft::Entry& entry) {
+  return shard::is_kind<shard::BeginPack>(entry.command()) ||
+         shard::is_kind<shard::KeepPack>(entry.command());
+}
+
 }  // namespace
 
 TriggeredFaults::TriggeredFaults(World& world, const Plan& plan, Cluster& cluster, Strike strike)
@@ -60,7 +65,8 @@ bool TriggeredFaults::leads(const ReplicaEvent& event) const {
 
 bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const {
   using What = ReplicaEvent::What;
-  if (event.group != GroupId(aim.shard) && aim.when != Moment::kCoding) return false;
+  const bool in_any_shard = aim.when == Moment::kCoding || aim.when == Moment::kPacking;
+  if (event.group != GroupId(aim.shard) && !in_any_shard) return false;
   switch (aim.when) {
     case Moment::kElected:
       return event.what == What::kElected;
@@ -79,6 +85,9 @@ bool TriggeredFaults::is_moment(const Aim& aim, const ReplicaEvent& event) const
     case Moment::kCoding:
       return event.what == What::kAppended && leads(event) &&
              std::ranges::any_of(event.entries, is_step_of_coding);
+    case Moment::kPacking:
+      return event.what == What::kAppended && leads(event) &&
+             std::ranges::any_of(event.entries, is_step_of_packing);
     case Moment::kAcknowledged:
       return false;
   }

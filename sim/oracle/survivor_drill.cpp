@@ -43,9 +43,12 @@ class SurvivorDrill {
     cluster_.lose_all_but(plan_.survivor);
     cluster_.hold_down(plan_.survivor, false);
     cluster_.boot(plan_.survivor);
-    step("reads from the survivor", [this, coded = survivor->has_used_coding](DrillClient& client) {
-      compare(client, coded);
-    });
+    // The size from which the operator was warned that objects are lost.
+    uint64_t coded_from = survivor->has_used_coding ? plan_.inline_bytes + 1 : UINT64_MAX;
+    if (survivor->has_used_coding && survivor->has_used_packing)
+      coded_from = std::min<uint64_t>(coded_from, plan_.pack_from_bytes);
+    step("reads from the survivor",
+         [this, coded_from](DrillClient& client) { compare(client, coded_from); });
   }
 
  private:
@@ -81,12 +84,12 @@ class SurvivorDrill {
     return std::move(*out);
   }
 
-  void compare(DrillClient& client, bool warned_of_coding) {
+  void compare(DrillClient& client, uint64_t coded_from) {
     client.create_bucket("after-the-loss");
     client.put("after-the-loss/object", client.random_bytes(100 + plan_.inline_bytes));
     steps_.require(client.get_api("/v1/users") == users_, "the users have changed");
     for (const auto& [name, value] : objects_) {
-      if (warned_of_coding && value.size() > plan_.inline_bytes) continue;
+      if (value.size() >= coded_from) continue;
       S3Answer answer;
       while (answer = client.ask_s3("GET", name), answer.status == 0 || answer.status == 503)
         client.pause();

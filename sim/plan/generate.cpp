@@ -9,6 +9,7 @@
 #include "sim/plan/draw_hosts.h"
 #include "sim/plan/draw_membership.h"
 #include "sim/plan/draw_oracle.h"
+#include "sim/plan/draw_packs.h"
 #include "sim/plan/draw_reactions.h"
 #include "sim/plan/draw_sites.h"
 #include "sim/plan/draw_uneven.h"
@@ -433,6 +434,8 @@ Plan generate(uint64_t seed, const Scenario& given) {
     plan.standby = {draw_cluster(seed, own, scenario, {.workloads = false, .drills = false})};
   }
   if (sites.any()) draw_sites(root.stream("sites"), sites, asked, plan);
+  draw_packs(root.stream("packs"), given, plan, plan);
+  if (sites.standby) draw_packs(root.stream("packs of the standby"), given, plan.standby[0], plan);
   return plan;
 }
 

@@ -164,6 +164,7 @@ enum class FaultKind : uint8_t {
   kAddDrive,       // an operator adds an empty drive, unless a working one has this number
   kRemoveDrive,    // an operator removes it; c: 1 without emptying it first
   kCoding,         // a: the node that is asked, b: data cells, 4 or 8, or 0 for off, c: 1 for --now
+  kPacking,  // a: the node that is asked, b: 1 for on, 0 for off, c: 1 for --now, 2 for a compaction
   // Commands of an operator, which the cluster may refuse (sim/faults/membership.h). a: node
   kJoin,         // the node starts for the first time; b: 1 with a token, 0 with the secret
   kDrain,        // b: 1 to remove it as soon as it is empty
@@ -230,6 +231,7 @@ enum class Moment : uint8_t {
   kStarted,       // its node has read its log
   kCoding,        // as kProposed, for a command of erasure coding, and in any shard
   kAcknowledged,  // its node has acknowledged a client's transaction, of any shards
+  kPacking,       // as kCoding, for a command of packs
 };
 
 // A fault that strikes the node of a replica at a moment (sim/faults/triggered_faults.h).
@@ -395,7 +397,9 @@ struct Plan {
   std::vector<NodeSetup> setups;
   uint32_t coding_age_ms = 1000;
   uint32_t fragment_check_ms = 3'600'000;
-  uint32_t coding_kib = 0;  // per second; 0: no limit
+  uint32_t coding_kib = 0;          // per second; 0: no limit
+  uint32_t pack_from_bytes = 8192;  // smaller bodies are not packed
+  uint32_t pack_bodies = 1024;      // of a full pack; bodies wait until they have 8 KiB for each
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;
@@ -522,7 +526,7 @@ struct Scenario {
       "latency,reset,corrupt,partial_io,clog,aim,hold,theme,name_lost,name_slow,move,diverge,"
       "slow_link,hold_messages,kill_all,change_secret,"
       "uneven,readdress,displace,store_stall,store_error,drives_full,recreate,fill,full_node,"
-      "membership,capacity,coding,drive_dies,drive_error,drive_stall,drive_full,unmount,"
+      "membership,capacity,coding,packing,drive_dies,drive_error,drive_stall,drive_full,unmount,"
       "swap_drives,drive_rollback,rot_files,add_drive,remove_drive,"
       "node_off,lose_node,firewall,delete_files,lost_disks,old_disk,final_repair";
 

@@ -27,6 +27,11 @@ bool has_sane_numbers(const Plan& plan, const Fault& fault) {
          within(fault.c, min, max_c) && within(fault.d, 0, max_d);
 }
 
+bool is_storage_choice(const Fault& fault) {
+  if (fault.kind == FaultKind::kPacking) return fault.b <= 1 && fault.c <= 2;
+  return fault.b % 2 == 0 && fault.b != 6 && fault.b <= 8 && fault.c <= 1;
+}
+
 bool sane(const Plan& plan, const Fault& fault) {
   const auto node = [&](int64_t n) { return n >= 1 && n <= plan.nodes; };
   if (!has_sane_numbers(plan, fault)) return false;
@@ -48,6 +53,8 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kWriteError:
     case FaultKind::kSyncError:
     case FaultKind::kFull:
+    case FaultKind::kDrivesFull:
+    case FaultKind::kRecreate:
     case FaultKind::kStall:
     case FaultKind::kImage:
     case FaultKind::kRollback:
@@ -77,9 +84,6 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kStoreStall:
     case FaultKind::kStoreError:
       return node(fault.a) && fault.c <= 1 && plan.kv != KvEngine::kMemory;
-    case FaultKind::kDrivesFull:
-    case FaultKind::kRecreate:
-      return node(fault.a);
     case FaultKind::kNodeOff:
     case FaultKind::kLoseNode:
     case FaultKind::kFirewall:
@@ -90,7 +94,8 @@ bool sane(const Plan& plan, const Fault& fault) {
     case FaultKind::kRotFiles:
       return node(fault.a) && fault.c <= 1000;
     case FaultKind::kCoding:
-      return node(fault.a) && fault.b % 2 == 0 && fault.b != 6 && fault.b <= 8 && fault.c <= 1;
+    case FaultKind::kPacking:
+      return node(fault.a) && is_storage_choice(fault);
     case FaultKind::kJoin:
       return node(fault.a) && fault.a > plan.founders();
     case FaultKind::kMoveReplica:
@@ -203,7 +208,8 @@ Status check_limits(const Plan& plan) {
       plan.races <= 500 && plan.listed_milliseconds <= 1 && plan.core < (1u << plan.nodes) &&
       plan.old_nodes < (1u << plan.nodes) && plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
       plan.drives <= kMaxDrives && (plan.drives == 0 || plan.kv != KvEngine::kMemory) &&
-      plan.coding_age_ms >= 1 && plan.fragment_check_ms >= 1 &&
+      plan.coding_age_ms >= 1 && plan.fragment_check_ms >= 1 && plan.pack_from_bytes >= 1 &&
+      plan.pack_bodies >= 1 && plan.pack_bodies <= 1024 &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   for (uint32_t node = 1; node <= plan.nodes && numbers && plan.has_hosts(); ++node) {
     if (plan.setup_of(node).host == 0)

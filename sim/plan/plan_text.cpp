@@ -132,6 +132,7 @@ const Names<FaultKind>& fault_names() {
                                           {FaultKind::kAddDrive, "add_drive"},
                                           {FaultKind::kRemoveDrive, "remove_drive"},
                                           {FaultKind::kCoding, "coding"},
+                                          {FaultKind::kPacking, "packing"},
                                           {FaultKind::kJoin, "join"},
                                           {FaultKind::kDrain, "drain"},
                                           {FaultKind::kResume, "resume"},
@@ -141,15 +142,12 @@ const Names<FaultKind>& fault_names() {
 }
 
 const Names<Moment>& moment_names() {
-  static const Names<Moment> kNames = {{Moment::kElected, "elected"},
-                                       {Moment::kProposed, "proposed"},
-                                       {Moment::kCommitted, "committed"},
-                                       {Moment::kOverwritten, "overwritten"},
-                                       {Moment::kVoted, "voted"},
-                                       {Moment::kInstalled, "installed"},
-                                       {Moment::kStarted, "started"},
-                                       {Moment::kCoding, "coding"},
-                                       {Moment::kAcknowledged, "acknowledged"}};
+  static const Names<Moment> kNames = {
+      {Moment::kElected, "elected"},     {Moment::kProposed, "proposed"},
+      {Moment::kCommitted, "committed"}, {Moment::kOverwritten, "overwritten"},
+      {Moment::kVoted, "voted"},         {Moment::kInstalled, "installed"},
+      {Moment::kStarted, "started"},     {Moment::kCoding, "coding"},
+      {Moment::kPacking, "packing"},     {Moment::kAcknowledged, "acknowledged"}};
   return kNames;
 }
 
@@ -237,7 +235,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 84> kPlanNumbers = {
+constexpr std::array<PlanNumber, 86> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -311,6 +309,8 @@ constexpr std::array<PlanNumber, 84> kPlanNumbers = {
      {"coding_age_ms", &Plan::coding_age_ms},
      {"fragment_check_ms", &Plan::fragment_check_ms},
      {"coding_kib", &Plan::coding_kib},
+     {"pack_from_bytes", &Plan::pack_from_bytes},
+     {"pack_bodies", &Plan::pack_bodies},
      {"cut_ms", &Plan::cut_ms},
      {"feed_bytes", &Plan::feed_bytes},
      {"link_ms", &Plan::link_ms},
@@ -344,7 +344,8 @@ bool is_setting_of_standby(std::string_view word) {
       " wal_grow_kib wal_spares wal_queue_kib write_once_bytes write_once_percent log_cache_kib"
       " append_kib inflight_messages kv_buffer_kib kv_cache_kib kv_flush_kib reserve_kib"
       " inline_bytes chunk_bytes scrub_kib audit_ms balance_ms tight names dead_after_ms peer_tls"
-      " old_nodes coding_age_ms fragment_check_ms coding_kib oracle advice_ms ";
+      " old_nodes coding_age_ms fragment_check_ms coding_kib oracle advice_ms pack_from_bytes"
+      " pack_bodies ";
   return kOwn.find(fmt::format(" {} ", word)) != std::string_view::npos;
 }
 

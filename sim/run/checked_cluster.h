@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "sim/check/bodies/pack_checker.h"
 #include "sim/check/body_retention_checker.h"
 #include "sim/check/boot_checker.h"
 #include "sim/check/file_census.h"
@@ -72,6 +73,7 @@ class CheckedCluster {
   TwoPhaseChecker two_phase_{commands_, verdict_};
   RegistryChecker registry_{world_, plan_, cluster_, commands_};
   FragmentChecker fragments_{world_, plan_, cluster_, commands_};
+  PackChecker packs_{plan_, cluster_, commands_};
   VoteChecker votes_{world_, cluster_};
   BootChecker boots_{cluster_};
   KnownDisksChecker known_disks_{plan_, cluster_};

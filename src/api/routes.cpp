@@ -191,6 +191,8 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/v1/drives", kMayChangeCluster, remove_drive, "drive force dry-run", kStrict},
     {"GET HEAD", "/v1/coding", kMayGetStatus, relay<GetCoding>, "", kStrict},
     {"POST", "/v1/coding", kMayChangeCluster, change_coding, "scheme now dry-run", kStrict},
+    {"GET HEAD", "/v1/packing", kMayGetStatus, relay<GetPacking>, "", kStrict},
+    {"POST", "/v1/packing", kMayChangeCluster, change_packing, "mode now", kStrict},
     {"GET HEAD", "/v1/site", kMayGetStatus, get_site, "", kStrict},
     {"POST", "/v1/site/follow", kMayChangeCluster, follow_site,
      "url* own-url* max-lag bytes-per-s plain-http discard-lost", kStrict},

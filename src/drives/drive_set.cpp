@@ -90,8 +90,17 @@ uint64_t DriveSet::reserve_of(const DriveEntry& drive) const {
 
 bool DriveSet::has_room(const DriveEntry& drive, const FileId& id, uint64_t bytes) const {
   if (drive.is_system() && !has_data_drives()) return true;
-  const bool whole_reserve = id.is_copy() || drive.is_system();
-  return drive.space.free_bytes >= reserve_of(drive) / (whole_reserve ? 1 : 2) + bytes;
+  uint64_t kept = reserve_of(drive);
+  if (!drive.is_system() && !id.is_copy()) kept /= 2;
+  if (!drive.is_system() && std::ranges::contains(using_reserve_, id)) kept -= kept / 4;
+  return drive.space.free_bytes >= kept + bytes;
+}
+
+void DriveSet::let_use_reserve(const FileId& id) {
+  constexpr size_t kMaxFilesUsingReserve = 64;  // more than all leaders write at once
+  if (std::ranges::contains(using_reserve_, id)) return;
+  if (using_reserve_.size() == kMaxFilesUsingReserve) using_reserve_.pop_front();
+  using_reserve_.push_back(id);
 }
 
 Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes,

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -104,6 +105,8 @@ class DriveSet {
                           const std::vector<const DriveEntry*>& avoided = {}) const;
   // Fragments may use half of a data drive's reserve: converting copies is what frees a full drive.
   bool has_room(const DriveEntry& drive, const FileId& id, uint64_t bytes) const;
+  // This copy replaces larger files. It may use a quarter, which leaves room for its fragments.
+  void let_use_reserve(const FileId& id);
   // Whether the node has data drives, and neither they nor the system drive take another chunk.
   bool is_full() const;
   // Whether the files of this drive should move to others.
@@ -178,6 +181,7 @@ class DriveSet {
   std::vector<DrivePtr> drives_;
   // By path. While the queue of a directory exists, the directory is locked, or a job hangs in it.
   std::map<std::string, std::weak_ptr<DriveQueue>> queue_at_;
+  std::deque<FileId> using_reserve_;  // the latest of let_use_reserve()
   std::function<void()> on_change_;
   Mutex recording_;
   Mutex mounting_failed_;

@@ -40,6 +40,9 @@ void ClusterState::update() {
       placements_.back().target = members_with_disks(registry, shard.target);
   }
   coding_ = {registry.coding.changes, registry.coding.scheme, registry.coding.hurried, {}};
+  const placement::PackingChoice& packing = registry.packing;
+  packing_ = {packing.changes, packing.on, packing.hurries, packing.rewrites,
+              packing.waste_percent};
   // The fragments of a retired disk are not away, but gone.
   for (const auto& [id, node] : registry.nodes) {
     if (!placement::awaits_disk(registry, id)) coding_.nodes.insert(id);

@@ -106,9 +106,11 @@ void Controller::round() {
   placement::Registry planned =
       parts_.runtime.offload([&] { return next_registry(basis, seen_, options); });
   if (parts_.config.is_drive_of_machine()) {
-    const bool may_code =
-        planned.coding.changes == 0 && parts_.registry.check_upgraded(shard::kErasureCoding).ok();
-    placement::set_machine_defaults(planned, may_code);
+    const bool may_pack =
+        parts_.config.feature_level >= shard::kPacks && parts_.config.keeps_copies_in_files();
+    const uint32_t level = may_pack ? shard::kPacks : shard::kErasureCoding;
+    const bool may_code = planned.coding.changes == 0 && parts_.registry.check_upgraded(level).ok();
+    placement::set_machine_defaults(planned, may_code, may_pack);
   }
   // Simulated disks rarely differ enough.
   for (auto& [id, node] : planned.nodes) {

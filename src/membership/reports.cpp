@@ -95,6 +95,9 @@ NodeReport Reports::own() {
   }
   out.full = space.short_for_bodies();
   out.coding = parts_.replicas.coding_report();
+  out.packing = parts_.replicas.packing_report();
+  out.copies_in_rows =
+      parts_.config.feature_level >= shard::kPacks && !parts_.config.keeps_copies_in_files();
   if (parts_.drives != nullptr) {
     out.unusable_drives = static_cast<uint32_t>(
         std::ranges::count_if(parts_.drives->all(), std::not_fn(&drives::DriveEntry::usable)));

@@ -8,6 +8,7 @@
 #include "placement/moves.h"
 #include "placement/removal.h"
 #include "replica/coding/report.h"
+#include "replica/packs/report.h"
 #include "rpc/kind.h"
 
 namespace drumlin::membership {
@@ -51,6 +52,8 @@ struct NodeReport {
   // Of its system drive, if `capacity` and `free` are those of its data drives. Otherwise 0.
   uint64_t system_capacity = 0;
   uint64_t system_free = 0;
+  replica::PackingReport packing = {};  // of the shards that it leads
+  bool copies_in_rows = false;          // its large bodies have no files of their own
 
   placement::ShardLoad load_of(const Shard& shard) const {
     const Size size = sizes.contains(shard.number) ? sizes.at(shard.number) : Size{shard.bytes, 0};
@@ -64,7 +67,8 @@ struct NodeReport {
     if (a.more()) a(coding);
     if (a.more()) a(unusable_drives);
     if (a.more()) a(stray_shards, lost_bodies, awaited_bodies, looks_for_bodies);
-    const bool has_newest = !host.empty() || system_capacity != 0;
+    const bool has_packing = packing != replica::PackingReport() || copies_in_rows;
+    const bool has_newest = !host.empty() || system_capacity != 0 || has_packing;
     const bool has_later = !coding.refilling.empty() || !fluctuations.empty() || has_newest;
     if (a.more(!boot_id.empty() || !sizes.empty() || boot != 0 || has_later)) a(boot_id);
     if (a.more(!sizes.empty() || boot != 0 || has_later)) a(sizes);
@@ -72,6 +76,7 @@ struct NodeReport {
     if (a.more(has_later)) a(coding.refilling);
     if (a.more(!fluctuations.empty() || has_newest)) a(fluctuations);
     if (a.more(has_newest)) a(host, system_capacity, system_free);
+    if (a.more(has_packing)) a(packing, copies_in_rows);
   }
 };
 struct GetReport {

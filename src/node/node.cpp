@@ -56,7 +56,9 @@ replica::Options replica_options(const Config& config) {
   out.wal_retain_bytes = config.wal_retain_bytes;
   out.wal_max_bytes = config.wal_max_bytes;
   out.reserve_bytes = config.reserve_bytes;
-  out.copies_in_files = config.kv_engine == "segment" && config.compression == "none";
+  out.copies_in_files = config.keeps_copies_in_files();
+  out.packs = config.packs;
+  out.chunk_bytes = config.chunk_bytes;
   out.coding_age = config.timers.coding_age;
   out.uncoded_bytes = config.inline_bytes;
   out.fragment_check = config.timers.fragment_check;
@@ -202,6 +204,7 @@ void Node::Parts::build_replicas(const InitialDisk& found, replica::Voters voter
   router = std::make_unique<router::Router>(
       runtime, observer, router::Origin{config.id, identity.boot, identity.run}, registry->table(),
       *replicas, nodes, router_settings(config, configured, hooks));
+  if (data->kv->durable()) services->pack_transport = &router->packs();
   remotes =
       std::make_unique<remote::Remotes>(runtime, observer, router::Origin{config.id, identity.boot},
                                         *router, *replicas, configured.remotes);
@@ -397,7 +400,7 @@ void Node::Parts::start() {
             {self, *updater, *reports, *replicas, *monitor, costs, hooks.machine},
             {self, *updater, *reports, *monitor, costs},
             {self, *data, *replicas, *reports, *monitor, costs},
-            {self, *data, *replicas, *completeness},
+            {self, *data, *replicas, *completeness, *updater},
             {*registry, *reports, *replacement, *recovery, hooks.machine, runtime},
             {config, *remotes, audit.get()},
             *slow_requests,

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 #include "placement/disks.h"
 #include "placement/slots.h"
 
@@ -238,13 +239,29 @@ Status set_coding(Registry& registry, coding::Scheme scheme) {
   return {};
 }
 
-void set_machine_defaults(Registry& registry, bool may_code) {
+void set_machine_defaults(Registry& registry, bool may_code, bool may_pack) {
   // Without balancing, a drive that is replaced after its shards have moved would stay empty.
   if (registry.balance != Registry::Balance::kOff) registry.balance = Registry::Balance::kOn;
   const size_t drives = registry.nodes.size();
   if (!may_code || registry.coding.changes != 0 || drives < kTwoPlusTwo.slots()) return;
   // Each fragment gets a drive of its own, so a rebuild survives a bad sector.
-  set_coding(registry, drives < kFourPlusTwo.slots() ? kTwoPlusTwo : kFourPlusTwo).ignore();
+  const Status coded =
+      set_coding(registry, drives < kFourPlusTwo.slots() ? kTwoPlusTwo : kFourPlusTwo);
+  if (coded.ok() && may_pack && registry.packing.changes == 0) set_packing(registry, true);
+}
+
+void set_packing(Registry& registry, bool on) {
+  if (std::exchange(registry.packing.on, on) != on) ++registry.packing.changes;
+}
+
+void hurry_packing(Registry& registry) {
+  if (registry.packing.changes != 0) registry.packing.hurries = ++registry.packing.changes;
+}
+
+void rewrite_packs(Registry& registry, uint8_t waste_percent) {
+  if (registry.packing.changes == 0) return;
+  registry.packing.rewrites = ++registry.packing.changes;
+  registry.packing.waste_percent = waste_percent;
 }
 
 void hurry_coding(Registry& registry) {

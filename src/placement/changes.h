@@ -43,11 +43,18 @@ Status move_replica(Registry& registry, uint64_t shard, NodeId from, NodeId to);
 inline constexpr std::array<coding::Scheme, 3> kOfferedSchemes = {{{2, 2}, {4, 2}, {8, 3}}};
 // A scheme without data cells turns erasure coding off.
 Status set_coding(Registry& registry, coding::Scheme scheme);
-// For the nodes on the drives of one machine: turns balancing and coding on, unless an operator has
-// chosen. `may_code`: all nodes serve the feature level for that.
-void set_machine_defaults(Registry& registry, bool may_code);
+// For the nodes on the drives of one machine: turns balancing on, and at the first start coding and
+// packing, unless an operator has chosen. `may_code` and `may_pack`: all nodes are able to.
+void set_machine_defaults(Registry& registry, bool may_code, bool may_pack);
 // Has the bodies that exist now converted without waiting for their age.
 void hurry_coding(Registry& registry);
+
+// Whether new packs of small bodies are made.
+void set_packing(Registry& registry, bool on);
+// Has the bodies and the waste that exist now packed without waiting for their age.
+void hurry_packing(Registry& registry);
+// Has the packs rewritten that have waste now, and at least this percentage.
+void rewrite_packs(Registry& registry, uint8_t waste_percent);
 // Turning it on also releases the shards that move_replica() has pinned.
 void set_balance(Registry& registry, bool on);
 

@@ -16,6 +16,8 @@ constexpr uint8_t kRegistryFormatWithHosts = 3;
 constexpr uint8_t kRegistryFormatWithSlots = 4;
 // With the nodes' disks after that.
 constexpr uint8_t kRegistryFormatWithDisks = 5;
+// With `names_disks` and a PackingChoice after that.
+constexpr uint8_t kRegistryFormatWithPacking = 6;
 constexpr uint8_t kMoving = 1;
 constexpr uint8_t kPinned = 2;
 // From kRegistryFormatWithDisks on. All shards of a lost disk move at once, and must fit into the
@@ -83,6 +85,7 @@ ShardRecord take_shard(Reader& in) {
 
 // The lowest that can hold it.
 uint8_t format_of(const Registry& registry) {
+  if (registry.packing.changes != 0) return kRegistryFormatWithPacking;
   if (registry.names_disks) return kRegistryFormatWithDisks;
   const auto declines = [](const auto& each) { return each.second.declined_slots > 0; };
   if (std::ranges::any_of(registry.nodes, declines)) return kRegistryFormatWithSlots;
@@ -256,13 +259,20 @@ std::string Registry::encode() const {
     out.u64(node.disk.value());
     out.u32(node.boot_range);
   }
+  if (format < kRegistryFormatWithPacking) return bytes;
+  out.u8(names_disks ? 1 : 0);
+  out.u64(packing.changes);
+  out.u8(packing.on ? 1 : 0);
+  out.u64(packing.hurries);
+  out.u64(packing.rewrites);
+  out.u8(packing.waste_percent);
   return bytes;
 }
 
 Result<Registry> Registry::decode(std::string_view bytes) {
   Reader in(bytes);
   const uint8_t format = in.u8();
-  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithDisks))
+  if (in.ok() && (format < kRegistryFormat || format > kRegistryFormatWithPacking))
     return Status(Code::kUnsupported, "the registry has format " + std::to_string(format));
   Registry out;
   out.version = in.u64();
@@ -293,6 +303,10 @@ Result<Registry> Registry::decode(std::string_view bytes) {
     if (!out.names_disks) break;
     node.disk = DiskId(in.u64());
     node.boot_range = in.u32();
+  }
+  if (format >= kRegistryFormatWithPacking) {
+    out.names_disks = in.u8() != 0;
+    out.packing = {in.u64(), in.u8() != 0, in.u64(), in.u64(), in.u8()};
   }
   if (!in.done() || format != format_of(out) || !is_consistent(out))
     return Status(Code::kCorrupt, "malformed registry");

@@ -94,6 +94,16 @@ struct CodingChoice {
   bool operator==(const CodingChoice&) const = default;
 };
 
+// The operator's choice for small bodies, as in replica::PackingPolicy.
+struct PackingChoice {
+  uint64_t changes = 0;  // of these fields; 0: the operator has never chosen
+  bool on = false;
+  uint64_t hurries = 0;
+  uint64_t rewrites = 0;
+  uint8_t waste_percent = 0;
+  bool operator==(const PackingChoice&) const = default;
+};
+
 struct Registry {
   static constexpr size_t kMaxNodes = 128;
   static constexpr size_t kCatalogueVoters = 5;
@@ -119,6 +129,7 @@ struct Registry {
   Backlog backlog;                   // for operators
   CodingChoice coding;
   bool names_disks = false;  // false only until all nodes serve the feature level for that
+  PackingChoice packing = {};
   bool operator==(const Registry&) const = default;
 
   // The registry of a new cluster, at version 0.

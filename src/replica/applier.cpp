@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/concurrency/no_yield.h"
+#include "replica/packs/inline_reader.h"
 #include "shard/coding/rows.h"
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
@@ -147,8 +148,8 @@ std::optional<Applier::Run> Applier::begin_run(std::vector<Run::Step> steps) {
   if (!permit) return std::nullopt;
   for (Run::Step& step : steps)
     step.batch = batch_for(step.entry);
-  before_run_ = Counters{applied(),  applied_term(), time(),        level(),     site(),
-                         position(), last_event(),   next_expiry(), state_hash()};
+  before_run_ = Counters{applied(),  applied_term(), time(),        level(),      site(),
+                         position(), last_event(),   next_expiry(), state_hash(), packs()};
   return Run{std::move(*permit), std::move(steps)};
 }
 
@@ -245,7 +246,7 @@ Applier::Leftovers Applier::leftovers(const shard::FeedLimits& limits, WallTime 
 
 std::optional<Applier::Bytes> Applier::count_bytes() {
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Bytes bytes;
+  Bytes bytes{.local = packs().waste_bytes()};
   const auto add = [&bytes](auto /*bucket*/, const shard::BucketRow& row) {
     if (!row.usage.partial) bytes.objects += row.usage.bytes;
     if (!row.retained.partial) bytes.local += row.retained.bytes;
@@ -395,10 +396,12 @@ Status Applier::or_broken(Status status) {
   kv_is_broken(services_, status);
 }
 
-Result<QueryReply> Applier::query(const QueryRequest& request, Instant deadline) {
+Result<QueryReply> Applier::query(const QueryRequest& request, Instant deadline,
+                                  PackedReads& packed) {
+  packed.wanted.clear();
   const auto on_reactor = [&]() -> Result<QueryReply> {
     if (services_.runtime.buggify("kv.read_would_block")) return Status(Code::kWouldBlock);
-    return query_on(services_.kv, request, shard::Shard::Cache::kUse);
+    return query_on(services_.kv, request, shard::Shard::Cache::kUse, packed);
   };
   const bool at_once = jobs_.reactor_may_read();
   if (at_once) {
@@ -416,7 +419,7 @@ Result<QueryReply> Applier::query(const QueryRequest& request, Instant deadline)
   if (reply.is(Code::kWouldBlock)) {
     services_.runtime.offload([&] {
       const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-      reply = query_on(*view, request, shard::Shard::Cache::kBypass);
+      reply = query_on(*view, request, shard::Shard::Cache::kBypass, packed);
     });
   }
   return or_broken(std::move(reply));
@@ -436,48 +439,21 @@ Result<QueryReply> Applier::or_broken(Result<QueryReply> reply) {
   return reply;
 }
 
-Result<Blob> Applier::read_body(const kv::View& view, const shard::BodyId& id, uint64_t first,
-                                uint64_t count) const {
-  auto body = services_.bodies.read(key_of(id, generation_), first, count, view);
-  if (body.is(Code::kNotFound))
-    return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
-  if (body.ok() && body->size() != count)
-    return Status(Code::kCorrupt, "a body is shorter than its record says");
-  return body;
-}
-
-// Of several objects. `values`: those of their records.
-Result<QueryReply> Applier::with_bodies(const kv::View& view, const QueryRequest& request,
-                                        const std::vector<std::string>& values,
-                                        QueryReply out) const {
-  DRUMLIN_ASSIGN(const auto found, shard::decode_get_objects_reply(out.reply));
-  std::string bodies;
-  for (size_t i = 0; i < found.items.size(); ++i) {
-    const auto& object = found.items[i].object;
-    if (!object || object->body.kind != shard::BodyKind::kInline || object->size == 0) continue;
-    if (bodies.size() + object->size > request.max_body) break;
-    bodies += values[i];
-    if (!values[i].empty()) continue;
-    DRUMLIN_ASSIGN(const Blob body, read_body(view, object->body, 0, object->size));
-    bodies += body.view();
-  }
-  out.body = Blob(std::move(bodies));
-  return out;
-}
-
 Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& request,
-                                     shard::Shard::Cache cache) const {
+                                     shard::Shard::Cache cache, PackedReads& packed) const {
+  InlineReader reader(services_.bodies, view, *shard_, packed);
   QueryReply out;
   const size_t max_listed_bytes = services_.runtime.buggify(
       "replica.short_listings", shard::kMaxListedBytes, size_t{1}, size_t{1000});
-  shard::QueryBodies bodies{[this, &view](const shard::BodyId& id, uint64_t size) {
-    return read_body(view, id, 0, size);
-  }};
+  shard::QueryBodies bodies{
+      [&reader](const shard::BodyId& id, uint64_t size) { return reader.read_whole(id, size); }};
   DRUMLIN_ASSIGN(out.reply, shard_->query(view, request.query, max_listed_bytes, cache, &bodies));
   if (!bodies.listed.empty()) out.body = Blob(std::move(bodies.listed));
   if (!request.want_body) return out;
-  if (shard::is_for_several(request.query))
-    return with_bodies(view, request, bodies.values, std::move(out));
+  if (shard::is_for_several(request.query)) {
+    DRUMLIN_ASSIGN(out.body, reader.read_several(out.reply, bodies.values, request.max_body));
+    return out;
+  }
   DRUMLIN_ASSIGN(const auto& decoded, shard::decode_get_object_reply(out.reply));
   const std::optional<shard::ObjectRecord>& object = decoded.object;
   if (!object) return out;
@@ -502,7 +478,7 @@ Result<QueryReply> Applier::query_on(const kv::View& view, const QueryRequest& r
   } else if (out.body_left_out) {
     out.body_here = key_of(object->body, generation_);
   } else {
-    DRUMLIN_ASSIGN(out.body, read_body(view, object->body, extent.first, extent.count));
+    DRUMLIN_ASSIGN(out.body, reader.read(object->body, object->size, extent.first, extent.count));
   }
   return out;
 }

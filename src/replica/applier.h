@@ -28,6 +28,8 @@ struct Restart;
 
 namespace drumlin::replica {
 
+struct PackedReads;
+
 class Applier {
  public:
   // Reads the state of the shard from the kv: in an offload job. kCorrupt, kIo.
@@ -42,6 +44,7 @@ class Applier {
   shard::LogTime time() const { return before_run_ ? before_run_->time : shard_->time(); }
   uint32_t level() const { return before_run_ ? before_run_->level : shard_->level(); }
   shard::ShardSite site() const { return before_run_ ? before_run_->site : shard_->site(); }
+  shard::PackTotals packs() const { return before_run_ ? before_run_->packs : shard_->packs(); }
   shard::ShardPosition position() const {
     return before_run_ ? before_run_->position : shard_->position();
   }
@@ -109,8 +112,9 @@ class Applier {
 
   // Answers from the state that is applied when the query runs. May yield. Errors of
   // shard::Shard::query; kCorrupt if the body is damaged; kTimeout if the query has not begun by
-  // the deadline, as only a few reads that need the disk run at a time.
-  Result<QueryReply> query(const QueryRequest& request, Instant deadline);
+  // the deadline, as only a few reads that need the disk run at a time. The result counts only if
+  // `packed` then wants no bodies.
+  Result<QueryReply> query(const QueryRequest& request, Instant deadline, PackedReads& packed);
 
   // The whole state after entry `index`.
   struct Image {
@@ -150,7 +154,8 @@ class Applier {
   bool found_rows() const { return found_rows_; }
   struct Bytes {
     uint64_t objects = 0;  // the sum of the sizes of all present objects
-    uint64_t local = 0;    // with older versions and unfinished uploads, without what tiers store
+    uint64_t local =
+        0;  // with older versions, uploads and waste in packs, without what tiers store
     uint64_t striped = 0;  // the part of `local` whose fragments do not follow the replicas
   };
   // Yields; nothing if the kv cannot be read.
@@ -172,11 +177,7 @@ class Applier {
                   kv::Batch batch, std::string& reply, Effects& effects);
   kv::Batch batch_for(const raft::Entry& entry);
   Result<QueryReply> query_on(const kv::View& view, const QueryRequest& request,
-                              shard::Shard::Cache cache) const;
-  Result<QueryReply> with_bodies(const kv::View& view, const QueryRequest& request,
-                                 const std::vector<std::string>& values, QueryReply out) const;
-  Result<Blob> read_body(const kv::View& view, const shard::BodyId& id, uint64_t first,
-                         uint64_t count) const;
+                              shard::Shard::Cache cache, PackedReads& packed) const;
   Status or_broken(Status status);
   Result<QueryReply> or_broken(Result<QueryReply> reply);
 
@@ -207,6 +208,7 @@ class Applier {
     LogIndex last_event;
     WallTime next_expiry;
     uint64_t hash;
+    shard::PackTotals packs;
   };
   std::optional<Counters> before_run_;
   Effects effects_;

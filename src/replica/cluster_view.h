@@ -34,6 +34,17 @@ struct CodingPolicy {
   raft::Nodes nodes;      // all of the cluster
 };
 
+// What the operator has chosen for small bodies (packs/packer.h).
+struct PackingPolicy {
+  uint64_t changes = 0;  // of these fields; 0: the operator has never chosen
+  bool on = false;
+  // As in shard::HurryPacks. Each grows with a request.
+  uint64_t hurries = 0;
+  uint64_t rewrites = 0;
+  uint32_t waste_percent = 0;
+  bool operator==(const PackingPolicy&) const = default;
+};
+
 class ClusterView {
  public:
   virtual ~ClusterView() = default;
@@ -43,6 +54,7 @@ class ClusterView {
     return group.value() < shards() ? placements_[group.value()] : unknown_;
   }
   const CodingPolicy& coding() const { return coding_; }
+  const PackingPolicy& packing() const { return packing_; }
   // The node for each slot of a stripe set of the shard, whose slots have `current` now. Empty: the
   // cluster has too few nodes.
   virtual std::vector<NodeId> plan_slots(uint32_t /*shard*/, coding::Scheme /*scheme*/,
@@ -64,6 +76,7 @@ class ClusterView {
  protected:
   std::vector<ShardPlacement> placements_;  // by shard
   CodingPolicy coding_;
+  PackingPolicy packing_;
 
  private:
   ShardPlacement unknown_;

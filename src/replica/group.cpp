@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "replica/chunks/chunk_tracker.h"
 #include "replica/disk/recovery.h"
+#include "replica/packs/pack_reader.h"
 #include "shard/command.h"
 #include "shard/query.h"
 
@@ -223,13 +224,15 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     confirmation.confirmed = applied();
     return confirmation;
   }
-  auto reply = answer(request, deadline);
-  if (reply.is(Code::kCorrupt) && !life_.alone() && loop_.bodies() != nullptr) {
-    // Other replicas may have an intact copy of the damaged body.
+  PackedReads packed;
+  auto reply = answer(request, deadline, packed);
+  // Other replicas may have an intact copy of a damaged body. For a packed one they were asked.
+  const auto is_damaged_here = [&] { return reply.is(Code::kCorrupt) && !packed.met_lost_body; };
+  if (is_damaged_here() && !life_.alone() && loop_.bodies() != nullptr) {
     (void)loop_.bodies()->restore_damaged(deadline);
     if (stopped_ || core_->role() != raft::Role::kLeader) return not_leader(core_->leader());
-    reply = answer(request, deadline);
-    if (reply.is(Code::kCorrupt)) reply = Status(Code::kUnavailable, reply.status().message());
+    reply = answer(request, deadline, packed);
+    if (is_damaged_here()) reply = Status(Code::kUnavailable, reply.status().message());
   }
   // The answer came from a wrong state.
   if (state != life_.states_discarded()) return not_leader({});
@@ -241,11 +244,18 @@ bool Group::is_instant_ahead() const {
   return applier_->level() >= shard::kTimeBounds && applier_->time().ahead() > Duration(0);
 }
 
-Result<QueryReply> Group::answer(const QueryRequest& request, Instant deadline) {
-  if (!is_instant_ahead()) return applier_->query(request, deadline);
-  QueryRequest timed = request;
-  timed.query = shard::with_max_ahead(request.query, entry_clock_.ahead());
-  return applier_->query(timed, deadline);
+Result<QueryReply> Group::answer(const QueryRequest& request, Instant deadline,
+                                 PackedReads& packed) {
+  for (;;) {
+    std::optional<QueryRequest> timed;
+    if (is_instant_ahead())
+      timed.emplace(request).query = shard::with_max_ahead(request.query, entry_clock_.ahead());
+    Result<QueryReply> reply = applier_->query(timed ? *timed : request, deadline, packed);
+    if (packed.wanted.empty()) return reply;
+    if (loop_.packs() == nullptr) return Status(Code::kUnavailable, "packs cannot be read here");
+    DRUMLIN_TRY(loop_.packs()->fetch(static_cast<uint32_t>(id_.value()), packed, deadline));
+    if (stopped_) return not_leader({});
+  }
 }
 
 // The leader has passed the read barrier, and waited for the transactions that write these keys.
@@ -261,7 +271,8 @@ Result<QueryReply> Group::query_confirmed(const QueryRequest& request, Instant d
 // may be late.
 Result<QueryReply> Group::query_feed(const QueryRequest& request, Instant deadline) {
   const uint64_t state = life_.states_discarded();
-  auto reply = answer(request, deadline);
+  PackedReads packed;
+  auto reply = answer(request, deadline, packed);
   return state == life_.states_discarded() ? std::move(reply) : not_leader({});
 }
 

@@ -132,7 +132,7 @@ class Group {
   Result<LogIndex> read_barrier(const QueryRequest& request, Instant deadline);
   Result<QueryReply> query_confirmed(const QueryRequest& request, Instant deadline);
   bool is_instant_ahead() const;
-  Result<QueryReply> answer(const QueryRequest& request, Instant deadline);
+  Result<QueryReply> answer(const QueryRequest& request, Instant deadline, PackedReads& packed);
   Result<QueryReply> query_feed(const QueryRequest& request, Instant deadline);
   void tell_of_events();
   void count_uncommitted();

@@ -115,6 +115,7 @@ struct StoreChunk {
   bytes @4 :Data;
   label @5 :Data;              # for operators: <bucket>/<key>
   chunkBytes @6 :UInt32;       # of each chunk of the body but the last
+  freesSpace @7 :Bool;         # it may use some of the reserve
 }
 
 # The answer is the bytes themselves.

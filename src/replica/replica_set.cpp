@@ -7,6 +7,8 @@
 #include "replica/cut/cut_requests.h"
 #include "replica/disk/open_groups.h"
 #include "replica/leadership_log.h"
+#include "replica/packs/pack_reader.h"
+#include "replica/packs/packer.h"
 
 namespace drumlin::replica {
 namespace {
@@ -100,6 +102,23 @@ void ReplicaSet::start() {
   services_.runtime.spawn("collector", [this] { collector_.run(stopping_); });
   services_.runtime.spawn("catch up", [this] { catch_up_.run(stopping_); });
   if (services_.files != nullptr) start_files();
+  if (services_.pack_transport != nullptr) start_packs();
+}
+
+void ReplicaSet::start_packs() {
+  const auto find_lost = [this](uint32_t shard) {
+    std::set<uint64_t> lost = repair_.lost_bodies(shard);
+    if (coder_ != nullptr) lost.merge(coder_->lost_bodies(shard));
+    return lost;
+  };
+  pack_reader_ = std::make_unique<PackReader>(services_);
+  packer_ = std::make_unique<Packer>(services_, groups_, requests_, space_, health_, find_lost,
+                                     stopping_);
+  packer_->start();
+}
+
+PackingReport ReplicaSet::packing_report() const {
+  return packer_ == nullptr ? PackingReport() : packer_->report();
 }
 
 void ReplicaSet::start_files() {
@@ -203,6 +222,7 @@ void ReplicaSet::tick() {
     if (services_.watch != nullptr && !clocks_.record()) services_.watch->believes_clocks();
     clocks_.look();
     compaction_.look();
+    if (pack_reader_ != nullptr) pack_reader_->forget_old();
     repair_.missing().end_arrivals(services_.runtime.clock().now() - kArrivalTime);
     if (admitted()) {
       tick_groups(awake, leads);

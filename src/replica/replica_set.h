@@ -17,6 +17,7 @@
 //   chunks.h, chunk_upkeep.h    chunks of large objects: stored here, and removed in the end
 //   repair.h, scrub.h           missing or damaged bytes: found, and fetched from other replicas
 //   coding/coder.h              large bodies as fragments on any nodes, instead of whole copies
+//   packs/packer.h              small bodies in large ones, on the data drives
 //   leader_duties.h             what a leader does by itself: moves, feature levels, expiry
 //   members/life_cycle.h        how a replica begins and ends
 //   auditor.h                   a replica whose state differs from that of the others
@@ -53,6 +54,7 @@
 #include "replica/leader_balancer.h"
 #include "replica/local_replicas.h"
 #include "replica/members/eviction.h"
+#include "replica/packs/report.h"
 #include "replica/repair/file_checker.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
@@ -88,6 +90,7 @@ struct ShardStatus {
 };
 
 class Coder;
+class Packer;
 
 class ReplicaSet : public LocalReplicas, private Loop {
  public:
@@ -175,6 +178,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   bool uses_coding() const { return services_.cluster.coding().changes != 0; }
   // Of the shards that this node leads.
   CodingReport coding_report() const;
+  PackingReport packing_report() const;
   void refresh_coding_report();  // as Coder::refresh_epochs()
   // The shards of which this node may have copies or fragments that their holders lack.
   size_t shards_with_unproven_files() const;
@@ -210,6 +214,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
     outbox_.tell(to, kind, std::move(payload));
   }
   ChunkTracker* bodies() override { return &upkeep_; }
+  PackReader* packs() override { return pack_reader_.get(); }
   bool has_all_bodies(GroupId group) const override;
   LogIndex lacks_from(GroupId group) const override {
     return repair_.missing().lacks_from(static_cast<uint32_t>(group.value()));
@@ -218,6 +223,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Semaphore& snapshot_turns(NodeId peer) override;
 
   void start_files();
+  void start_packs();
   void wal_durable(Lsn lsn);
   void tick();
   void tick_groups(std::span<Group* const> awake, std::vector<bool>& leads);
@@ -255,6 +261,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   // Both are null without Services::files.
   std::unique_ptr<Coder> coder_;
   std::unique_ptr<drives::Relocation> relocation_;
+  // Both are null without Services::pack_transport.
+  std::unique_ptr<PackReader> pack_reader_;
+  std::unique_ptr<Packer> packer_;
   observe::Counter& cached_bytes_;
 };
 

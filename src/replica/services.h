@@ -20,6 +20,7 @@
 #include "runtime/sync.h"
 #include "shard/features.h"
 #include "shard/feed/types.h"
+#include "shard/packs/limits.h"
 #include "wal/hardstate.h"
 #include "wal/superblock.h"
 #include "wal/wal.h"
@@ -29,6 +30,9 @@ class BodyFiles;
 }  // namespace drumlin::drives
 
 namespace drumlin::replica {
+
+class PackReader;
+class PackTransport;
 
 // The groups of the cluster, with the founders of each: they vote until its log says otherwise.
 using Voters = std::map<GroupId, std::vector<NodeId>>;
@@ -77,6 +81,8 @@ struct Options {
   Duration fragment_check = 1min;  // between comparisons of files and rows: see check_interval.h
   // For coding, and for rebuilding and moving fragments and files; 0: no limit.
   uint64_t coding_bytes_per_s = 256u << 20;
+  shard::PackLimits packs = {};
+  uint32_t chunk_bytes = 1U << 20U;  // of packs
   TimeBounds::Options clock_steps = {};
   uint32_t known_level = shard::kNewestLevel;  // the highest feature level that this node supports
 };
@@ -112,6 +118,9 @@ struct Services {
   // Reads an inline body or a chunk from the other site; may be empty. Yields. kUnavailable: that
   // site may have it, but does not answer. Any other failure: no other site has it.
   std::function<Result<Blob>(const bodies::BodyKey&, Instant deadline)> from_other_site{};
+  PackTransport* pack_transport = nullptr;  // null in tests
+  // Until then packing is about to make room on the system drive; updated by Packer.
+  Instant room_expected_until{};
 };
 
 // Halts this node because its kv failed. Log and other replicas have the correct data: the next
@@ -139,6 +148,7 @@ class Loop {
   // The same for an entry that no client waits for: the turn may wait briefly for other entries.
   virtual void wake_soon(GroupId group) { wake(group); }
   virtual ChunkTracker* bodies() { return nullptr; }             // null in tests
+  virtual PackReader* packs() { return nullptr; }                // null in tests
   virtual const ClusterTime* clocks() const { return nullptr; }  // null in tests
   // Whether this node could do without the other replicas of the group.
   virtual bool has_all_bodies(GroupId /*group*/) const { return true; }

@@ -21,6 +21,7 @@
 #include "router/objects/expiry.h"
 #include "router/objects/large.h"
 #include "router/objects/listing.h"
+#include "router/objects/pack_client.h"
 #include "router/objects/requests.h"
 #include "router/router.h"
 #include "router/site_gate.h"
@@ -51,6 +52,7 @@ struct Router::Parts {
   RemoteRequests remote_requests;  // a handler
   BodyReader bodies;
   BodyPins pins;
+  PackClient packs{origin, shards, chunks, pins};
   BackupReads backup_reads;
   RestoreDrafts restore_drafts;
   Buckets buckets;

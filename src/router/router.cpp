@@ -157,6 +157,10 @@ Backlogs& Router::backlogs() {
   return parts_->backlogs;
 }
 
+replica::PackTransport& Router::packs() {
+  return parts_->packs;
+}
+
 ChunkClient& Router::chunks() {
   return parts_->chunks;
 }

@@ -18,7 +18,8 @@ struct ShardTable;
 }
 namespace drumlin::replica {
 class LocalReplicas;
-}
+class PackTransport;
+}  // namespace drumlin::replica
 namespace drumlin::rpc {
 class Nodes;
 }
@@ -53,6 +54,7 @@ class Router : public store::Store {
   Backlogs& backlogs();
   ChunkClient& chunks();
   BodyPins& pins();
+  replica::PackTransport& packs();
   BodyReader& bodies();
   ShortCuts& cuts();
   SiteGate& site();

@@ -10,6 +10,7 @@
 #include "bodies/log/format.h"
 #include "runtime/read_file.h"
 #include "salvage/access.h"
+#include "salvage/reconcile.h"
 #include "shard/command.h"
 #include "shard/site/items.h"
 #include "wal/salvage.h"
@@ -216,8 +217,9 @@ std::optional<shard::LargeBody> BodyFinder::describe(uint32_t shard, uint64_t nu
     if (!file->trailer()) continue;
     const drives::Content& content = file->trailer()->content;
     shard::LargeBody described{number, content.size, content.chunk_bytes, content.crcs};
-    if (described.clear_size(sealed) == size) return described;
+    if (size == kUnknownSize || described.clear_size(sealed) == size) return described;
   }
+  if (size == kUnknownSize) return std::nullopt;
   shard::LargeBody body{number, 0, 0, {}};
   while (body.clear_size(sealed) < size) {
     const bodies::BodyKey key{shard, bodies::BodyKey::kChunks, number,

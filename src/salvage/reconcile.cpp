@@ -7,6 +7,7 @@
 #include <set>
 
 #include "salvage/owners.h"
+#include "salvage/pack_rows.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
 #include "shard/consumers/types.h"
@@ -37,6 +38,7 @@ class Reconciler {
     DRUMLIN_TRY(reconcile_bodies());
     DRUMLIN_TRY(reconcile_versions());
     DRUMLIN_TRY(reconcile_bodies());
+    DRUMLIN_TRY(reconcile_packs(rows_, describe_));
     DRUMLIN_TRY(reconcile_stripes());
     DRUMLIN_TRY(reconcile_tiers());
     DRUMLIN_TRY(rebuild_source_ids());
@@ -174,6 +176,9 @@ class Reconciler {
     DRUMLIN_TRY(pass_bodies_to_staged());
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(rows_));
     std::set<std::string> used;  // keys of owners and of descriptions
+    DRUMLIN_ASSIGN(const std::set<uint64_t> packs, named_packs(rows_));
+    for (const uint64_t pack : packs)
+      used.insert(keys_.large_body(pack));
     std::set<shard::BodyId> owned;
     std::map<shard::BodyId, uint32_t> references;
     for (const Owner& owner : owners) {

@@ -13,6 +13,8 @@
 namespace drumlin::salvage {
 
 // Describes a large body from its chunks. `size`: as clients see it. Nothing: chunks are missing.
+// With kUnknownSize, only a body with a file of its own is found.
+inline constexpr uint64_t kUnknownSize = UINT64_MAX;
 using DescribeBody =
     std::function<std::optional<shard::LargeBody>(uint64_t number, uint64_t size, bool sealed)>;
 

@@ -11,6 +11,7 @@
 #include "shard/invariants/check_rows.h"
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
+#include "shard/packs/rows.h"
 #include "shard/placement.h"
 #include "shard/tiers/types.h"
 
@@ -127,16 +128,26 @@ Status Restorer::restore_bodies(const Merged& state, const ShardLog& log, ShardR
     ++last;
   DRUMLIN_TRY(state.exact ? replay(latest, log, last) : replay_leniently(latest, log, last, {}));
   restored_.clear();
-  std::set<std::tuple<shard::BodyKind, uint64_t, uint32_t>> done;
+  // A body is needed in each of its places, since the entry that packs it may not be committed.
+  std::set<std::pair<shard::BodyId, uint64_t>> done;
   for (const ShardRows* each : {&std::as_const(latest), &rows}) {
     DRUMLIN_ASSIGN(const std::vector<Owner> owners, owners_in(*each));
     for (const Owner& owner : owners) {
       const shard::BodyId& id = owner.body;
-      const bool first = done.emplace(id.kind, id.index, id.ordinal).second;
       const bool is_inline = id.kind == shard::BodyKind::kInline;
+      std::optional<shard::PackMember> member;
+      if (is_inline) {
+        DRUMLIN_ASSIGN(member,
+                       shard::read_member(each->view(), each->keys, shard::InlineId::of(id)));
+      }
+      const bool first = done.emplace(id, member ? member->pack : 0).second;
       const bool from_log = is_inline && LogIndex(id.index) > rows.state.applied;
       Result<bool> whole = true;
-      if (first && !from_log && owner.size > 0) whole = restore_body(*each, log, owner);
+      if (first && member) {
+        whole = restore_packed(*each, *member, owner.name);
+      } else if (first && !from_log && owner.size > 0) {
+        whole = restore_body(*each, log, owner);
+      }
       DRUMLIN_TRY(whole.status());
       if (each != &latest) continue;
       *whole ? void(++report.objects) : report.losses.objects.push_back(owner.name);
@@ -162,19 +173,28 @@ Result<bool> Restorer::restore_body(const ShardRows& rows, const ShardLog& log,
     const uint64_t local = moved ? moved->local : part.body;
     DRUMLIN_ASSIGN(const auto body, rows.get<shard::LargeBody>(rows.keys.large_body(local)));
     if (!body) continue;  // an empty part, or one that only a tier has
-    // Its bytes are with the holders of its fragments: only the row that names these can be lost.
-    if (body->coded()) {
-      whole = whole && shard::layout_of(rows.view(), rows.keys, local).ok();
-      continue;
-    }
-    // The versions of an appended object share parts.
-    const auto [found, is_new] = restored_.try_emplace(local, true);
-    if (is_new && !finder_.has_own_file(shard, *body)) {
-      DRUMLIN_ASSIGN(found->second, restore_chunks(shard, *body, owner.name));
-    }
-    whole = whole && found->second;
+    DRUMLIN_ASSIGN(const bool found, restore_large(rows, *body, owner.name));
+    whole = whole && found;
   }
   return whole;
+}
+
+Result<bool> Restorer::restore_packed(const ShardRows& rows, const shard::PackMember& member,
+                                      const std::string& name) {
+  DRUMLIN_ASSIGN(const auto pack, rows.get<shard::LargeBody>(rows.keys.large_body(member.pack)));
+  return pack ? restore_large(rows, *pack, name) : false;
+}
+
+Result<bool> Restorer::restore_large(const ShardRows& rows, const shard::LargeBody& body,
+                                     const std::string& name) {
+  // Its bytes are with the holders of its fragments: only the row that names these can be lost.
+  if (body.coded()) return shard::layout_of(rows.view(), rows.keys, body.number).ok();
+  // The versions of an appended object share parts, and the members of a pack share that.
+  const auto [found, is_new] = restored_.try_emplace(body.number, true);
+  if (is_new && !finder_.has_own_file(rows.keys.shard(), body)) {
+    DRUMLIN_ASSIGN(found->second, restore_chunks(rows.keys.shard(), body, name));
+  }
+  return found->second;
 }
 
 // Returns whether all chunks were found.

@@ -5,6 +5,7 @@
 //   logs.h                       the entries that the logs still have
 //   merge.h, replay.h            one state of a shard from all of these
 //   catalogue.h, reconcile.h     what has to be rebuilt if rows are lost everywhere
+//   pack_rows.h                  the same for packs
 //   owners.h, body_finder.h      the bodies of that state
 //
 // A shard is written as a snapshot at a committed index. Logs and votes are not changed, so Raft
@@ -19,6 +20,7 @@
 #include "salvage/body_finder.h"
 #include "salvage/catalogue.h"
 #include "salvage/reconcile.h"
+#include "shard/packs/types.h"
 
 namespace drumlin::salvage {
 
@@ -45,6 +47,10 @@ class Restorer {
   Result<Merged> merged(uint32_t shard, const ShardLog& log, std::vector<std::string>& notes);
   Status restore_bodies(const Merged& state, const ShardLog& log, ShardReport& report);
   Result<bool> restore_body(const ShardRows& rows, const ShardLog& log, const Owner& owner);
+  Result<bool> restore_packed(const ShardRows& rows, const shard::PackMember& member,
+                              const std::string& name);
+  Result<bool> restore_large(const ShardRows& rows, const shard::LargeBody& body,
+                             const std::string& name);
   Result<bool> restore_chunks(uint32_t shard, const shard::LargeBody& body,
                               const std::string& name);
   Status write_body(const bodies::BodyKey& key, const Blob& bytes, const std::string& name);

@@ -119,6 +119,7 @@ ANSWER(NodeStatus, "",
   OPTIONAL(std::optional<MoveBacklog>, moves)
   OPTIONAL(std::vector<Drive>, drives, "Data drives.")
   OPTIONAL(std::optional<Coding>, coding)
+  OPTIONAL(std::optional<Packing>, packing)
   OPTIONAL(Strings, warnings, "About drives and coding."))
 
 ANSWER(AuditVerification, "",

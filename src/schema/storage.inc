@@ -1,4 +1,4 @@
-// The drives and data of a node, and erasure coding. schema.h explains the rows.
+// The drives and data of a node, erasure coding and packs. schema.h explains the rows.
 
 ANSWER(Drive, "",
   MEMBER(std::string, path)
@@ -47,6 +47,21 @@ ANSWER(Coding, "Only /v1/coding has `active_nodes` and the members after it.",
   OPTIONAL(Strings, cost, "What the change costs, for people. Absent: nothing.")
   OPTIONAL(std::optional<Strings>, notes, "Cost and promises, for people.")
   OPTIONAL(std::optional<Strings>, warnings))
+
+ANSWER(Packing, "A node's status has the shards that it leads, and no members after `problem`.",
+  MEMBER(bool, enabled, "Whether new packs are made.")
+  MEMBER(uint64_t, backlog_bodies, "Small bodies that wait for a pack, of any age.")
+  MEMBER(uint64_t, backlog_bytes)
+  MEMBER(uint64_t, packed_bodies)
+  MEMBER(uint64_t, packed_bytes)
+  MEMBER(uint64_t, packs)
+  MEMBER(uint64_t, waste_bytes, "Bytes of deleted bodies that are still in packs.")
+  MEMBER(uint64_t, scanning_shards, "Shards whose older bodies are not all in the backlog yet.")
+  MEMBER(std::string, problem, "Why a shard cannot pack, or empty.")
+  OPTIONAL(std::optional<size_t>, uncounted_shards, "Shards whose numbers are missing or outdated.")
+  OPTIONAL(std::optional<size_t>, busy_shards,
+    "Shards with work left that `now` or a compaction has asked for.")
+  OPTIONAL(std::optional<Strings>, notes, "Cost and promises, for people."))
 
 ANSWER(Migrations, "",
   MEMBER(size_t, known_feature_level)

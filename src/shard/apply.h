@@ -119,6 +119,11 @@ Result<Reply> apply(Context& c, const KeepLocalCopy& keep);
 Result<Reply> apply(Context& c, const NoteTierError& note);
 Result<Reply> apply(Context& c, const ForgetRetired& forget);
 
+Result<Reply> apply(Context& c, const ScanForPacks& scan);
+Result<Reply> apply(Context& c, const HurryPacks& hurry);
+Result<Reply> apply(Context& c, const BeginPack& begin);
+Result<Reply> apply(Context& c, const KeepPack& keep);
+
 template <int N>
 Result<Reply> apply(Context& /*c*/, const Retired<N>& /*retired*/) {
   DRUMLIN_UNREACHABLE("decode_command() refuses retired kinds");

@@ -26,6 +26,7 @@
 #include "shard/feed/types.h"
 #include "shard/indexes/types.h"
 #include "shard/large/types.h"
+#include "shard/packs/types.h"
 #include "shard/registry/types.h"
 #include "shard/replication/types.h"
 #include "shard/site/types.h"
@@ -336,21 +337,20 @@ struct Retired {
 };
 
 // The index is the kind on the wire: append only.
-using Payload =
-    OneOf<Put, Delete, Retired<2>, ActivateBucket, BeginDelete, DecideDelete, FinishRemove,
-          FinishReopen, InstallRow, CloseRowIfEmpty, ReopenRow, RemoveRow, PutIf, DeleteIf,
-          Retired<14>, BeginOwnedDelete, CreateUser, DeleteUser, SetUserState, CreateKey, DeleteKey,
-          SetKeyState, CreateBucket, Audit, BeginBody, DropBody, PutLarge, BeginUpload, PutPart,
-          CompleteUpload, AbortUpload, ReplaceMetadata, CorrectTime, RaiseLevel, BeginCount,
-          EndCount, SetTags, Batch, Prepare, Decide, Finish, Forget, Fence, Configure, SetLock,
-          SetAcl, PutPolicy, DeletePolicy, CreateGroup, DeleteGroup, AttachPolicy, JoinGroup,
-          TrimFeed, ExpireObjects, LeaseFeed, AckFeed, BuildIndex, DropIndex, ReleaseHeld,
-          RestoreUsers, PutRegistry, CreateTenant, DeleteTenant, SetQuota, PutEntity,
-          DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding, MoveSlot, SwitchSlot,
-          ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append, ChangeSite,
-          SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged, NoteCopy,
-          ForgetRemovals, SetLabel, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy,
-          NoteTierError, ForgetRetired, ChangeDoubts>;
+using Payload = OneOf<
+    Put, Delete, Retired<2>, ActivateBucket, BeginDelete, DecideDelete, FinishRemove, FinishReopen,
+    InstallRow, CloseRowIfEmpty, ReopenRow, RemoveRow, PutIf, DeleteIf, Retired<14>,
+    BeginOwnedDelete, CreateUser, DeleteUser, SetUserState, CreateKey, DeleteKey, SetKeyState,
+    CreateBucket, Audit, BeginBody, DropBody, PutLarge, BeginUpload, PutPart, CompleteUpload,
+    AbortUpload, ReplaceMetadata, CorrectTime, RaiseLevel, BeginCount, EndCount, SetTags, Batch,
+    Prepare, Decide, Finish, Forget, Fence, Configure, SetLock, SetAcl, PutPolicy, DeletePolicy,
+    CreateGroup, DeleteGroup, AttachPolicy, JoinGroup, TrimFeed, ExpireObjects, LeaseFeed, AckFeed,
+    BuildIndex, DropIndex, ReleaseHeld, RestoreUsers, PutRegistry, CreateTenant, DeleteTenant,
+    SetQuota, PutEntity, DeleteProvider, ExtendLease, ResendEvent, BeginCoding, FinishCoding,
+    MoveSlot, SwitchSlot, ForgetFragments, UpdateKey, RecordKeyUses, RecordSignIn, Rename, Append,
+    ChangeSite, SetSite, TrimSiteFeed, BeginCopy, KeepCopy, Stage, Publish, DropStaged, NoteCopy,
+    ForgetRemovals, SetLabel, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy, NoteTierError,
+    ForgetRetired, ChangeDoubts, ScanForPacks, HurryPacks, BeginPack, KeepPack>;
 
 struct Command {
   WallTime log_time{};

@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 30> kFeatures = {
+inline constexpr std::array<std::string_view, 31> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -51,6 +51,7 @@ inline constexpr std::array<std::string_view, 30> kFeatures = {
     "entries that do not wait for their bodies",
     "ages that do not follow a clock that jumps",
     "quick ranges of objects with many appends",
+    "packs of small bodies",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
@@ -120,6 +121,7 @@ inline constexpr uint32_t kTimeBounds = 28;          // time/log_time.h
 inline constexpr uint32_t kStepsOfOneEpoch = 28;     // Command::site_epoch
 inline constexpr uint32_t kShortcuts = 29;           // large/types.h
 inline constexpr uint32_t kQueryShards = 29;         // of nodes: replica/transport/query_shards.h
+inline constexpr uint32_t kPacks = 30;               // packs/types.h
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

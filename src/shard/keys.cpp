@@ -12,6 +12,10 @@ Keys::Keys(uint32_t shard, uint32_t generation) : shard_(shard) {
   writer.u32_be(generation);
 }
 
+uint32_t Keys::generation() const {
+  return Reader(std::string_view(prefix_).substr(sizeof(uint16_t))).u32_be();
+}
+
 std::string Keys::with_class(uint8_t c) const {
   std::string out = prefix_;
   Writer(out).u8(c);
@@ -190,6 +194,18 @@ std::string Keys::of_tier(RemoteRow row, std::string_view tier, WallTime time) c
 std::string Keys::due_move(std::string_view tier, WallTime time, uint64_t body) const {
   std::string out = of_tier(RemoteRow::kDueMove, tier, time);
   Writer(out).u64_be(body);
+  return out;
+}
+
+std::string Keys::of_pack(PackRow row, uint64_t number) const {
+  std::string out = packs(row);
+  Writer(out).u64_be(number);
+  return out;
+}
+
+std::string Keys::of_inline_body(PackRow row, uint64_t index, uint32_t ordinal) const {
+  std::string out = of_pack(row, index);
+  Writer(out).u32_be(ordinal);
   return out;
 }
 

@@ -1,6 +1,7 @@
 // Keys: where a shard keeps what in the node's kv.
 //
 //   shard u16be | generation u32be | class u8 | rest
+//     0x00 packs        PackRow u8 | the rest          see packs/types.h
 //     0x01 meta         -                              applied index, log time, last delete, hash
 //     0x02 remote       RemoteRow u8 | the rest        see replication/types.h and tiers/types.h
 //     0x03 reply        node u64be | slot u32be        what the session was told, and its progress
@@ -79,6 +80,7 @@ class Keys {
   std::string replies() const { return with_class(0x03); }
   std::string reply(uint64_t node, uint32_t slot) const;
   uint32_t shard() const { return shard_; }
+  uint32_t generation() const;
   std::string outcomes() const { return with_class(0x04); }
   std::string level() const { return with_class(0x05); }
   std::string outcome(uint64_t index) const;
@@ -209,6 +211,18 @@ class Keys {
   }
   std::string of_tier(RemoteRow row, std::string_view tier, WallTime time) const;
   std::string due_move(std::string_view tier, WallTime time, uint64_t body) const;
+  enum class PackRow : uint8_t { kPacking, kWaiting, kMember, kContents, kUse };
+  std::string all_packs() const { return with_class(0x00); }
+  std::string packs(PackRow row) const { return all_packs().append(1, static_cast<char>(row)); }
+  std::string packing() const { return packs(PackRow::kPacking); }
+  std::string waiting_body(uint64_t index, uint32_t ordinal) const {
+    return of_inline_body(PackRow::kWaiting, index, ordinal);
+  }
+  std::string pack_member(uint64_t index, uint32_t ordinal) const {
+    return of_inline_body(PackRow::kMember, index, ordinal);
+  }
+  std::string pack_contents(uint64_t pack) const { return of_pack(PackRow::kContents, pack); }
+  std::string pack_use(uint64_t pack) const { return of_pack(PackRow::kUse, pack); }
   const std::string& all() const { return prefix_; }
 
   // The first key after all that begin with `prefix`; empty if there is none.
@@ -218,6 +232,8 @@ class Keys {
   std::string with_class(uint8_t c) const;
   std::string numbered(uint8_t c, uint64_t number) const;
   std::string of(uint8_t c, const txn::TransactionId& id) const;
+  std::string of_pack(PackRow row, uint64_t number) const;
+  std::string of_inline_body(PackRow row, uint64_t index, uint32_t ordinal) const;
   static std::string followed_by(std::string prefix, const BodyId& body);
   uint32_t shard_;
   std::string prefix_;

@@ -24,7 +24,7 @@
 //               of events have no gaps. The cursor of a consumer never moves back.
 //   versions    A key has at most one version with each id. New metadata keeps the id and the body.
 //   references  Each large body has one owner: a draft, a part, a version, a prepared write, a
-//               held row, or at a standby a staged row or a copy.
+//               held row, the contents of a pack, or at a standby a staged row or a copy.
 //
 // A failed check stops every replica, and again at each restart. So checks cover only what this
 // code guarantees for any command in any order, and for any stored row: salvage replays entries
@@ -109,6 +109,7 @@ class Shard {
   const LogTime& time() const { return state_.time; }
   uint32_t level() const { return state_.level; }
   const ShardSite& site() const { return state_.site; }
+  const PackTotals& packs() const { return state_.packs; }
   ShardPosition position() const;
   // A hash of the state after applied(), kept up to date by each apply (state_hash.h). Costs
   // nothing.

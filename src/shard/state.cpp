@@ -8,15 +8,17 @@ namespace {
 
 // Versions of the meta record. The oldest version that can hold the state is written, so that
 // earlier releases can open a shard that uses none of the later features.
-constexpr uint8_t kOneTime = 5;   // the first release
-constexpr uint8_t kTwoTimes = 6;  // date and instant differ
-constexpr uint8_t kLevel = 7;     // both times, and a feature level above 0
-constexpr uint8_t kEra = 8;       // and an era, from feature level 11 on
-constexpr uint8_t kSite = 9;      // and a role, once the cluster has had a second site
+constexpr uint8_t kOneTime = 5;      // the first release
+constexpr uint8_t kTwoTimes = 6;     // date and instant differ
+constexpr uint8_t kLevel = 7;        // both times, and a feature level above 0
+constexpr uint8_t kEra = 8;          // and an era, from feature level 11 on
+constexpr uint8_t kSite = 9;         // and a role, once the cluster has had a second site
+constexpr uint8_t kPackTotals = 10;  // and the totals of packs, once the shard has begun to pack
 
 constexpr uint8_t kInstalledVersion = 1;
 
 uint8_t version_for(const State& state) {
+  if (state.packs != PackTotals()) return kPackTotals;
   if (state.site.revision != 0) return kSite;
   if (state.era.base != 0 || state.dated != Term()) return kEra;
   if (state.level > 0) return kLevel;
@@ -43,6 +45,7 @@ std::string encode(const State& state) {
     writer.u64(state.dated.value());
   }
   if (version >= kSite) writer.bytes(encode_value(state.site));
+  if (version >= kPackTotals) writer.bytes(encode_value(state.packs));
   return out;
 }
 
@@ -61,13 +64,16 @@ Result<State> decode_state(std::string_view bytes) {
     state.era = {reader.u64(), reader.u64()};
     state.dated = Term(reader.u64());
   }
-  if (version == kSite) DRUMLIN_TRY(decode_into(reader.bytes(), "role of a shard", state.site));
-  const bool known = version >= kOneTime && version <= kSite;
+  const bool known = version >= kOneTime && version <= kPackTotals;
+  if (known && version >= kSite)
+    DRUMLIN_TRY(decode_into(reader.bytes(), "role of a shard", state.site));
+  if (version == kPackTotals)
+    DRUMLIN_TRY(decode_into(reader.bytes(), "totals of packs", state.packs));
   if (!known && version > 0 && version < 16) {  // any other byte is damage
     return Status(Code::kUnsupported, "the data have layout " + std::to_string(version) +
                                           ", and this release of drumlin reads layouts " +
                                           std::to_string(kOneTime) + " to " +
-                                          std::to_string(kSite));
+                                          std::to_string(kPackTotals));
   }
   if (!reader.done() || !known || (version >= kLevel) != (state.level > 0)) {
     return Status(Code::kCorrupt, "malformed meta record");

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/strong_id.h"
+#include "shard/packs/totals.h"
 #include "shard/site/state.h"
 #include "shard/time/eras.h"
 #include "shard/time/log_time.h"
@@ -23,6 +24,7 @@ struct State {
   Era era;
   Term dated;  // the last term in which a command has set the base of `era` by its time
   ShardSite site;
+  PackTotals packs = {};
   bool operator==(const State&) const = default;
 
   uint64_t version() const { return applied.value() + era.base; }  // of the last entry

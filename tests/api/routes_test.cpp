@@ -35,7 +35,7 @@ TEST_F(Routes, AllowNamesTheMethodsOfThePath) {
       {"GET", kUsers,
        "/v1/changes /v1/watch /v1/search /v1/indexes /v1/indexes/ /v1/consumers /v1/consumers/"},
       {"GET, HEAD, POST", kUsers, "/v1/transactions"},
-      {"GET, HEAD, POST", kRoot, "/v1/verify /v1/users /v1/groups /v1/coding"},
+      {"GET, HEAD, POST", kRoot, "/v1/verify /v1/users /v1/groups /v1/coding /v1/packing"},
       {"GET, HEAD, POST, DELETE", kRoot, "/v1/drives"},
       {"GET, POST, DELETE", kRoot, "/v1/undelivered"},
       {"GET, HEAD, DELETE", kRoot, "/v1/users/u /v1/groups/g"},

@@ -11,7 +11,7 @@ import sys
 # Bodies of several pieces, damaged bytes, disks of another node, followers that need snapshots, dates in the future.
 SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "appends", "salvage", "model", "holds",
              "serial", "capacity", "slots", "oracle", "uneven", "addresses", "displaced", "fill", "reactions", "keys",
-             "drills", "sites", "standby", "remotes", "hosts", "races", "histories", "older-histories")
+             "drills", "sites", "standby", "remotes", "hosts", "races", "histories", "older-histories", "packs")
 
 
 def main(binary, seeds):

@@ -50,6 +50,7 @@ FEATURES: dict[str, Callable[[Report], bool]] = {
     "verification": _checked("operator"),
     "snapshots": _checked("snapshot"),
     "coding": _checked("fragments"),
+    "packs": _checked("packs"),
     "advice": _checked("advice"),
     "reacting_clients": _checked("burst"),
     "own_keys": _checked("keys"),

@@ -106,6 +106,15 @@ Result<Response> change_coding(const AdminCall& call) {
   return change_or_estimate(call, ChangeCoding{scheme.value_or(""), *now});
 }
 
+Result<Response> change_packing(const AdminCall& call) {
+  const std::optional<std::string> mode = call.parameter("mode");
+  const auto now = call.flag("now");
+  if (!now || (mode ? *mode != "on" && *mode != "off" : !*now))
+    return call.bad_request("wanted: ?mode=on or off; ?now; or both");
+  return ask_for_change(call,
+                        ChangePacking{mode ? std::optional(*mode == "on") : std::nullopt, *now});
+}
+
 Result<Response> change_node(const AdminCall& call, ClusterTask task) {
   return change_or_estimate(call, ChangeCluster{task, parse_unsigned(call.names[0]).value()});
 }

@@ -17,5 +17,6 @@ Result<Response> get_drives(const AdminCall& call);
 Result<Response> add_drive(const AdminCall& call);
 Result<Response> remove_drive(const AdminCall& call);
 Result<Response> change_coding(const AdminCall& call);
+Result<Response> change_packing(const AdminCall& call);
 
 }  // namespace drumlin::api

@@ -147,6 +147,15 @@ struct ChangeCoding {
   bool now = false;    // converts the present bodies without waiting for their age
   bool dry_run = false;
 };
+// The packing of the cluster's small bodies. Both yield, and answer with its state.
+struct GetPacking {
+  using Answer = schema::Packing;
+};
+struct ChangePacking {
+  using Answer = schema::Packing;
+  std::optional<bool> on;  // nothing: it stays
+  bool now = false;        // packs the present bodies without waiting for their age or for others
+};
 
 // The traffic of the cluster in the last hour. Yields.
 struct GetHistory {
@@ -210,7 +219,8 @@ using NodeRequest =
           GetSegments, CompactSegments, ReplaceDisks, GetCopies, GetMigrations, Undelivered,
           GetCluster, ChangeCluster, CreateToken, GetHistory, GetShardLog, VerifyAudit, GetDrives,
           ChangeDrive, GetCoding, ChangeCoding, GetEvents, GetNode, GetSlowRequests, GetSite,
-          FollowSite, ChangeSite, ListLostChanges, AnswerOtherSite, ListUnusedObjects>;
+          FollowSite, ChangeSite, ListLostChanges, AnswerOtherSite, ListUnusedObjects, GetPacking,
+          ChangePacking>;
 // The result holds the request's Answer.
 using AskNode = std::function<Result<std::any>(NodeRequest)>;
 

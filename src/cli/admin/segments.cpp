@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/admin/capacity.h"
 #include "cli/api_call.h"
 
 namespace drumlin::cli {
@@ -87,6 +88,13 @@ Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percen
                       stay)};
 }
 
+Status await_rewritten_packs(Runtime& runtime, const Settings& settings) {
+  DRUMLIN_ASSIGN(const schema::NodeStatus status, ask_node(runtime, settings, "GET", "/v1/status"));
+  if (!status.packing) return {};
+  fmt::print("The packs of the whole cluster are compacted too.\n");
+  return await_packs(runtime, settings);
+}
+
 }  // namespace
 
 int run_admin_segments(const Settings& settings, bool as_json) {
@@ -103,7 +111,10 @@ int run_admin_segments(const Settings& settings, bool as_json) {
 
 int run_admin_compact(const Settings& settings, uint32_t waste_percent, bool dry_run) {
   return run_steps([&](Runtime& runtime) -> Status {
-    if (!dry_run) return compact(runtime, settings, waste_percent);
+    if (!dry_run) {
+      DRUMLIN_TRY(compact(runtime, settings, waste_percent));
+      return await_rewritten_packs(runtime, settings);
+    }
     DRUMLIN_ASSIGN(const schema::SegmentReport report, count(runtime, settings));
     print(report.segments, waste_percent);
     return {};

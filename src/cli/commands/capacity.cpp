@@ -1,4 +1,4 @@
-// The flags of `drumlin admin drive` and `drumlin admin coding`.
+// The flags of `drumlin admin drive`, `coding` and `packing`.
 #include "cli/admin/capacity.h"
 
 #include "cli/commands/commands.h"
@@ -9,6 +9,7 @@ namespace {
 struct CapacityFlags {
   std::string drive;
   std::string scheme;
+  std::string mode;
   bool force = false;
   bool adopt = false;
   bool dry_run = false;
@@ -59,12 +60,28 @@ void add_coding(CLI::App& admin, Arguments& args, CapacityFlags& own) {
       ->needs(scheme);
 }
 
+void add_packing(CLI::App& admin, Arguments& args, CapacityFlags& own) {
+  CLI::App& packing = add_json_command(
+      admin, "packing", "show or set whether small objects move to the data drives, in packs", args,
+      [&](const Settings& s, bool json) {
+        return run_admin_packing(s, own.mode, own.now, {json, own.no_wait});
+      });
+  packing.add_option("MODE", own.mode, "on or off")
+      ->check(CLI::IsMember({"on", "off"}))
+      ->type_name("");
+  CLI::Option* const now = packing.add_flag(
+      "--now", own.now, "pack objects of any age now, free the waste of packs, and wait for both");
+  packing.add_flag("--no-wait", own.no_wait, "do not wait for that; --json implies this")
+      ->needs(now);
+}
+
 }  // namespace
 
 void add_capacity_commands(CLI::App& admin, Arguments& args) {
   CapacityFlags& own = args.make<CapacityFlags>();
   add_drive(admin, args, own);
   add_coding(admin, args, own);
+  add_packing(admin, args, own);
 }
 
 }  // namespace drumlin::cli

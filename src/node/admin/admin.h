@@ -34,6 +34,8 @@ struct ClusterAdmin : LocalNode {
 struct CodingAdmin : LocalNode {
   Result<schema::Coding> on(const api::GetCoding& request) const;
   Result<schema::Coding> on(const api::ChangeCoding& request) const;
+  Result<schema::Packing> on(const api::GetPacking& request) const;
+  Result<schema::Packing> on(const api::ChangePacking& request) const;
 
   membership::RegistryUpdater& registry;
   membership::Reports& reports;
@@ -62,6 +64,7 @@ struct StorageAdmin : LocalNode {
   const Storage& storage;
   replica::ReplicaSet& replicas;
   const Completeness& completeness;
+  membership::RegistryUpdater& registry;
 };
 
 struct RecoveryAdmin {

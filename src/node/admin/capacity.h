@@ -26,6 +26,10 @@ schema::Coding led_coding(const placement::Registry& registry, const replica::Co
 std::vector<std::string> coding_warnings(const health::Monitor& monitor,
                                          const membership::Survey& survey);
 
+// The state of packing in the shards of the report.
+schema::Packing describe_packing(const placement::Registry& registry,
+                                 const replica::PackingReport& report);
+
 // What the coded bodies and the backlog of a report take on all drives.
 uint64_t stored_bytes_of(const placement::Registry& registry, const replica::CodingReport& report);
 

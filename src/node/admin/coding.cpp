@@ -43,7 +43,11 @@ void note_tolerance(const placement::Registry& cluster, placement::Tolerance tol
 }
 
 // A coded body is found through its shard, so it is only as safe as that.
-void note_metadata(size_t copies, bool five_would_help, schema::Strings& notes) {
+void note_metadata(const placement::Registry& cluster, bool five_would_help,
+                   schema::Strings& notes) {
+  const size_t copies = cluster.copies();
+  if (cluster.packing.changes != 0)
+    notes.emplace_back("Small bodies count as large ones once they are packed.");
   if (copies == 1) {
     notes.emplace_back(
         "Metadata and small bodies have one copy: the loss of a node loses its shards with all "
@@ -83,7 +87,7 @@ void describe_scheme(const placement::Registry& cluster, schema::Coding& out) {
     notes.emplace_back(fmt::format("Nothing is coded until {} {} are active.",
                                    placement::nodes_needed(scheme), cluster.hosts_word()));
   }
-  note_metadata(cluster.copies(), tolerance.nodes >= 2 && cluster.active_hosts() >= 5, notes);
+  note_metadata(cluster, tolerance.nodes >= 2 && cluster.active_hosts() >= 5, notes);
 }
 
 Result<coding::Scheme> parse_scheme(const std::string& text) {

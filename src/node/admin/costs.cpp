@@ -145,7 +145,8 @@ std::vector<std::string> Costs::of_change(const placement::Registry& before,
   const std::string objects = stored_objects(*this);
   note("The cluster, with " + objects + ",", now.nodes, then.nodes, "node");
   if (!out.empty()) return out;
-  const std::string bodies = "Of " + objects + ", the bytes of the large ones";
+  const std::string bodies = "Of " + objects + ", the bytes of the large " +
+                             (before.packing.changes == 0 ? "ones" : "and the packed ones");
   note(bodies, now.nodes_of_bodies, then.nodes_of_bodies, "node");
   if (before.has_hosts()) note(bodies, now.hosts_of_bodies, then.hosts_of_bodies, "host");
   note(bodies, now.zones_of_bodies, then.zones_of_bodies, "zone");

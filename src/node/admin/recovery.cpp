@@ -27,10 +27,13 @@ uint64_t total_unreadable(const membership::Survey& survey, const std::vector<ui
 
 // The old drive is given up only if the new one is there. But with `accept_loss` the operator may
 // need the service back before that.
-Status check_new_drives(const MachineDrives& drives, const std::vector<NodeId>& lost) {
+Status check_new_drives(const MachineDrives& drives, const std::vector<NodeId>& lost,
+                        bool accepts_loss) {
   for (const NodeId node : lost) {
     const MachineDrive* const drive = drive_of(drives, node);
     if (drive == nullptr || drive->may_be_formatted) continue;
+    // Giving up lost drives brings their shards back, which must not wait for new drives.
+    if (accepts_loss && !drive->problem.empty()) continue;
     // No peer hears a node that still reads its log.
     const std::string why = drive->problem.empty()
                                 ? "the drive " + drive->path +
@@ -65,7 +68,7 @@ Result<schema::Replacement> RecoveryAdmin::on(const api::ReplaceDisks& request) 
   while (are_empty && runtime.clock().now() < limit && !knows_cost())
     DRUMLIN_TRY(runtime.sleep_for(kSilencePoll));
   drives = drives_of(machine);
-  if (!request.dry_run && !request.accept_loss) DRUMLIN_TRY(check_new_drives(drives, lost));
+  if (!request.dry_run) DRUMLIN_TRY(check_new_drives(drives, lost, request.accept_loss));
   std::string coded_loss;
   if (registry.get().coding.changes != 0) {
     DRUMLIN_ASSIGN(Replaced cost, replacement.replace(lost, request.accept_loss, /*dry_run=*/true));

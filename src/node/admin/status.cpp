@@ -67,6 +67,8 @@ void add_capacity(const StatusPage& parts, schema::NodeStatus& out) {
   }
   if (const placement::Registry& registry = parts.registry.get(); registry.coding.changes != 0)
     out.coding = led_coding(registry, parts.replicas.coding_report());
+  if (const placement::Registry& registry = parts.registry.get(); registry.packing.changes != 0)
+    out.packing = describe_packing(registry, parts.replicas.packing_report());
 }
 
 // Earlier releases had only the members after `conditions`.

@@ -1,6 +1,7 @@
 // Verification, segments and migrations.
 
 #include "node/admin/admin.h"
+#include "placement/changes.h"
 #include "schema/schema.h"
 #include "shard/buckets/usage.h"
 
@@ -9,6 +10,18 @@ namespace {
 
 Status no_segments(const Config& config) {
   return {Code::kUnsupported, "storage.kv is \"" + config.kv_engine + "\": there are no segments"};
+}
+
+// Packs belong to shards and not to nodes, so the request goes to the leaders of all.
+Status ask_to_rewrite_packs(const StorageAdmin& parts, uint32_t waste_percent) {
+  if (parts.registry.get().packing.changes == 0) return {};
+  // The lowest percentage serves to erase, and one body is often less of a pack.
+  const auto percent = static_cast<uint8_t>(waste_percent > 1 ? waste_percent : 0);
+  const auto edit = [percent](placement::Registry& edited) {
+    placement::rewrite_packs(edited, percent);
+    return Status();
+  };
+  return parts.registry.change(edit, after(parts.runtime.clock(), 10s));
 }
 
 }  // namespace
@@ -72,6 +85,11 @@ Result<schema::SegmentReport> StorageAdmin::on(const api::CompactSegments& reque
   }
   storage.segments->compact(request.waste_percent);
   replicas.tidy();
+  // Afterwards, because a node must be able to free its own disk while the cluster is down.
+  if (request.waste_percent) {
+    DRUMLIN_TRY(ask_to_rewrite_packs(*this, *request.waste_percent)
+                    .with_context("the segments are being compacted, but the packs cannot be"));
+  }
   return on(api::GetSegments{});
 }
 

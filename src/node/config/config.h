@@ -17,6 +17,7 @@
 #include "rpc/identity.h"
 #include "runtime/network.h"
 #include "shard/features.h"
+#include "shard/packs/limits.h"
 
 namespace drumlin::node {
 
@@ -75,6 +76,11 @@ struct Config {
   // Whether the replicas of a new cluster move by themselves. False for simulated plans whose
   // faults were chosen for the founders' table.
   bool moves_replicas = true;
+  shard::PackLimits packs;
+  // Otherwise the whole copies of large bodies are rows of the key-value store.
+  bool keeps_copies_in_files() const {
+    return kv_engine == "segment" && compression == "none";
+  }
   // With `join`: this node asks for an id, which is node.id if that is not 0.
   bool joins = false;
   // Only for a node on one of several drives (node/machine.h): the API port of the whole machine.

@@ -94,6 +94,7 @@ struct Facts {
   std::vector<DriveFacts> drives;
   DiskSpace drive_space;  // of the active data drives, without their reserves
   bool copies_in_files = true;
+  bool packs = false;                        // packing is on
   std::string without_sound_state;           // as Completeness::without_sound_state()
   std::optional<std::string> damaged_store;  // why it is still kept
   bool fetches_bodies = false;               // or has not looked yet which it lacks

@@ -129,6 +129,24 @@ void measure_coding(const Gauges::Parts& parts) {
             report.fragments_to_restore);
 }
 
+void measure_packing(const Gauges::Parts& parts) {
+  const replica::PackingReport report = parts.replicas.packing_report();
+  const shard::PackTotals& totals = report.totals;
+  set_gauge(parts, "drumlin_packs_backlog_bodies",
+            "Small bodies that wait for a pack, in shards led by this node.",
+            totals.waiting_bodies);
+  set_gauge(parts, "drumlin_packs_backlog_bytes", "Bytes of those bodies.", totals.waiting_bytes);
+  set_gauge(parts, "drumlin_packs", "Packs of small bodies, in shards led by this node.",
+            totals.packs);
+  set_gauge(parts, "drumlin_packs_live_bytes", "Bytes of existing bodies in those packs.",
+            totals.member_bytes);
+  set_gauge(parts, "drumlin_packs_waste_bytes", "Bytes of deleted bodies in those packs.",
+            totals.waste_bytes());
+  set_gauge(parts, "drumlin_packs_blocked",
+            "1 while a shard led by this node cannot pack or repack its bodies, else 0.",
+            report.problem.empty() ? 0 : 1);
+}
+
 }  // namespace
 
 Gauges::Gauges(const Parts& parts)
@@ -232,6 +250,7 @@ void Gauges::measure() {
   measure_moves();
   measure_drives(parts_);
   measure_coding(parts_);
+  measure_packing(parts_);
   measure_first_reactor(parts_);
   const size_t copies = parts_.registry.get().copies();
   size_t leaderless = 0;

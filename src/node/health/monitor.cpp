@@ -211,6 +211,7 @@ void Monitor::add_storage(Facts& out) const {
       out.drive_space.free_bytes = 0;
   }
   out.copies_in_files = parts_.services.options.copies_in_files;
+  out.packs = parts_.registry.get().packing.on;
   out.without_sound_state = parts_.completeness.without_sound_state();
   if (parts_.data.quarantine != nullptr && parts_.data.quarantine->stores() != nullptr)
     out.damaged_store = parts_.completeness.why_protected();

@@ -38,7 +38,8 @@ Finding naming_small_bodies(const Facts& facts, Finding finding) {
   finding.cause +=
       ": it is the system drive, which has the metadata and all bodies of up to "
       "storage.inline_bytes, although the data drives have room";
-  finding.next += ". With a lower storage.inline_bytes, more new objects go to the data drives";
+  finding.next += facts.packs ? ". `drumlin admin packing` shows which of these are still to move"
+                              : ". `drumlin admin packing on` moves them to the data drives";
   return finding;
 }
 

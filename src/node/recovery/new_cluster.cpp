@@ -229,6 +229,7 @@ Result<Survivor> examine_survivor(Runtime& runtime, const Config& config) {
     DRUMLIN_ASSIGN(const membership::Enrollment enrollment,
                    membership::Enrollment::decode(block.enrollment));
     out.has_used_coding = enrollment.registry.coding.changes != 0;
+    out.has_used_packing = enrollment.registry.packing.changes != 0;
     was_filled = enrollment.registry.nodes.at(block.node).disk != DiskId();
   }
   for (const auto& [node, seen] : block.peers)

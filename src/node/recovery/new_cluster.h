@@ -24,7 +24,8 @@ struct Survivor {
   std::vector<uint32_t> damaged;  // shards in which this disk itself has lost data
   // Shards that this disk has not completely restored since it replaced a lost one.
   std::vector<uint32_t> unfilled;
-  bool has_used_coding = false;  // one node cannot restore coded bodies
+  bool has_used_coding = false;   // one node cannot restore coded bodies
+  bool has_used_packing = false;  // so small bodies may be coded too
   // What its key-value store has, without the entries that are only in the log.
   std::map<std::string, uint64_t> objects;  // by bucket
   uint64_t unreadable_bodies = 0;           // coded ones with too few fragments on this node

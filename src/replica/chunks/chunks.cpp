@@ -94,7 +94,9 @@ Status Chunks::store(const StoreChunk& chunk, bool wanted) {
   if (gone) return {Code::kNotFound, "the body is gone"};
   if (!occupies(id.shard)) return {Code::kUnavailable, "not a replica"};
   const bool to_file = chunk.chunk_bytes != 0 && uses_files(id.shard);
-  DRUMLIN_TRY(space_.admit_body(chunk.bytes.size(), wanted, to_file));
+  DRUMLIN_TRY(space_.admit_body(chunk.bytes.size(), wanted || chunk.frees_space, to_file));
+  if (to_file && chunk.frees_space)
+    services_.files->drives().let_use_reserve(file_of_copy(id.shard, id.body));
   if (to_file && !wanted) DRUMLIN_TRY(services_.files->admit(file_of_copy(id.shard, id.body)));
   const BodyKey key{id.shard, id.body};
   Arriving& before = arriving_[key];

@@ -34,7 +34,8 @@ void Receipts::note(NodeId from, std::string receipt) {
   senders_[0][std::move(receipt)].insert(from);
 }
 
-Status Receipts::await_quorum(const Group& group, const shard::LargeBody& body, Instant deadline) {
+Status Receipts::await(const Group& group, const shard::LargeBody& body, Needed needed,
+                       Instant deadline) {
   const std::string receipt = receipt_for(group.id(), body);
   raft::Nodes confirmed{services_.options.self};
   // Each is used once. The repetition of a write may come after the sender has lost its drive.
@@ -42,7 +43,13 @@ Status Receipts::await_quorum(const Group& group, const shard::LargeBody& body, 
     if (auto found = half.extract(receipt)) confirmed.merge(found.mapped());
   }
   const auto has_confirmed = [&](NodeId node) { return confirmed.contains(node); };
-  if (group.core().members().has_quorum(has_confirmed)) return {};
+  const auto is_enough = [&] {
+    const raft::Membership& members = group.core().members();
+    if (needed == Needed::kQuorum) return members.has_quorum(has_confirmed);
+    return std::ranges::all_of(members.voters, has_confirmed) &&
+           std::ranges::all_of(members.outgoing, has_confirmed);
+  };
+  if (is_enough()) return {};
   services_.runtime.probe("receipts.requested");
   std::vector<NodeId> asked;
   for (const NodeId node : group.core().members().all()) {
@@ -58,7 +65,7 @@ Status Receipts::await_quorum(const Group& group, const shard::LargeBody& body, 
   while (const auto answer = answers.next()) {
     if (answer->second.ok()) confirmed.insert(answer->first);
     if (answer->second.is(Code::kNoSpace)) why = answer->second;
-    if (group.core().members().has_quorum(has_confirmed)) return {};
+    if (is_enough()) return {};
   }
   return why;
 }

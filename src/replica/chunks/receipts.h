@@ -4,6 +4,8 @@
 // The router has waited for a majority too, but of the voters that the registry names, which may be
 // outdated. Followers take an entry whether they have its bodies or not (repair/missing_bodies.h).
 //
+// The entry of a pack deletes copies that every replica has. So all voters must confirm it.
+//
 // A replica that finishes a body sends its receipt to the leader unasked, so the usual write waits
 // for no further round trip. The leader asks for those that have not come.
 #pragma once
@@ -29,7 +31,8 @@ class Receipts {
   void take(NodeId from, std::string_view message);
 
   // REQUIRES: this node has finished the body. Yields. kNoSpace; kUnavailable.
-  Status await_quorum(const Group& group, const shard::LargeBody& body, Instant deadline);
+  enum class Needed : uint8_t { kQuorum, kAllVoters };
+  Status await(const Group& group, const shard::LargeBody& body, Needed needed, Instant deadline);
 
  private:
   void note(NodeId from, std::string receipt);

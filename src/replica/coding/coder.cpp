@@ -146,6 +146,12 @@ void Coder::work() {
   }
 }
 
+std::set<uint64_t> Coder::lost_bodies(uint32_t shard) const {
+  const auto found = shards_.find(GroupId(shard));
+  if (found == shards_.end() || found->second.coder == nullptr) return {};
+  return found->second.coder->lost_bodies();
+}
+
 CodingReport Coder::report() const {
   CodingReport out;
   for (const auto& [id, shard] : shards_) {

@@ -40,6 +40,8 @@ class Coder {
   void refresh_epochs();
 
   // These do not yield.
+  // As ShardCoder::lost_bodies(). Empty unless this node leads the shard.
+  std::set<uint64_t> lost_bodies(uint32_t shard) const;
   void look_for_strays() { collector_.check_all(); }
   void drives_changed() { holder_.drives_changed(); }
   void fragment_damaged(uint32_t shard) { holder_.fragment_damaged(shard); }

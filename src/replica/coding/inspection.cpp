@@ -12,7 +12,8 @@
 namespace drumlin::replica {
 namespace {
 
-constexpr size_t kNamedBodies = 100;  // of each kind
+constexpr size_t kNamedBodies = 100;    // of each kind
+constexpr size_t kNamedObjects = 2048;  // a pack has many
 constexpr int kListingTries = 5;
 constexpr Duration kListingRetryPause = 100ms;
 
@@ -21,8 +22,9 @@ Result<std::vector<std::string>> owner_names(const kv::View& view, const shard::
   std::vector<std::string> out;
   if (bodies.empty()) return out;
   DRUMLIN_ASSIGN(const auto owners, shard::owners_of(view, keys, bodies));
-  for (const auto& [body, owner] : owners)
-    out.push_back(owner);
+  for (const auto& [body, owner] : owners) {
+    if (out.size() < kNamedObjects) out.push_back(owner);
+  }
   return out;
 }
 

@@ -220,6 +220,19 @@ bool Rebuilder::is_unreadable(const shard::StripeSet& set, uint64_t body) const 
   return lacking > set.scheme.parity;
 }
 
+std::set<uint64_t> Rebuilder::lost_bodies() const {
+  std::set<uint64_t> out;
+  std::map<uint64_t, size_t> lacking;  // by body
+  for (const auto& [target, known] : compared_) {
+    if (!is_holder(target)) continue;
+    const size_t parity = context_.stripes.find(target.set)->scheme.parity;
+    for (const uint64_t body : known.missing) {
+      if (++lacking[body] > parity) out.insert(body);
+    }
+  }
+  return out;
+}
+
 std::set<NodeId> Rebuilder::changed_since(const Health& health, const Epochs& epochs) const {
   std::set<NodeId> out;
   for (const auto& [node, listed] : health.listings) {

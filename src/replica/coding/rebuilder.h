@@ -45,6 +45,8 @@ class Rebuilder {
   std::set<NodeId> changed_since(const Health& health, const Epochs& epochs) const;
   // Whether too many holders of the set are known to lack the body, or cannot be reached.
   bool is_unreadable(const shard::StripeSet& set, uint64_t body) const;
+  // The bodies that too many holders are known to lack.
+  std::set<uint64_t> lost_bodies() const;
   // The most fragments that a body in the queue lacks.
   size_t urgency() const { return queue_.empty() ? 0 : queue_.front().first; }
 

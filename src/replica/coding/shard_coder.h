@@ -34,6 +34,9 @@ class ShardCoder {
   bool is_unreadable(const shard::Layout& layout) const {
     return rebuilder_.is_unreadable(layout.set, layout.body.number);
   }
+  std::set<uint64_t> lost_bodies() const {
+    return health_.unreadable == 0 ? std::set<uint64_t>() : rebuilder_.lost_bodies();
+  }
   size_t urgency() const { return rebuilder_.urgency(); }
   // As of the last step. The shard does not count if a holder's epoch has changed since.
   CodingReport report(const Rebuilder::Epochs& epochs) const;

@@ -53,7 +53,8 @@ bool CatchUp::keeps_snapshot(GroupId group) const {
 }
 
 Result<ShardSize> CatchUp::size_of(Group& group) {
-  ShardSize size;
+  const shard::PackTotals packs = group.applier().packs();
+  ShardSize size{.copied = packs.waste_bytes()};
   const auto add = [&size](auto /*bucket*/, const shard::BucketRow& row) {
     for (const shard::Usage& usage : {row.usage, row.retained}) {
       if (usage.partial) continue;
@@ -83,6 +84,7 @@ Result<ShardSize> CatchUp::size_of(Group& group) {
     return {};
   };
   DRUMLIN_TRY(read_state(services_, group, read));
+  size.capped -= std::min(size.capped, packs.member_bytes);
   return size;
 }
 

@@ -20,7 +20,7 @@
 namespace drumlin::replica {
 
 struct ShardSize {
-  uint64_t capped = 0;  // each object counts up to a limit
+  uint64_t capped = 0;  // each object counts up to a limit, and a packed one only its rows
   uint64_t copied = 0;  // all bytes but those that are coded, or on a tier
   void fields(auto& a) { a(capped, copied); }
 };

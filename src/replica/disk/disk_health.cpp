@@ -208,6 +208,12 @@ bool DiskHealth::majority_has_room_for_bodies(const Group& group) const {
   return majority_has_room(group) && group.core().members().has_quorum(has_room);
 }
 
+bool DiskHealth::lacks_room_for_small_bodies(const Group& group) const {
+  const auto is_short = [this](NodeId node) { return shortage_of(node) >= Shortage::kShort; };
+  return space_.copies_on_drives() &&
+         (space_.runs_low() || std::ranges::any_of(group.core().members().voters, is_short));
+}
+
 void DiskHealth::report_full() {
   reported_full_ = services_.runtime.clock().now();
   outbox_.tell_all(kDiskFull, std::string(1, static_cast<char>(shortage_)));

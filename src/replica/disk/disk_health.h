@@ -50,6 +50,8 @@ class DiskHealth {
   bool majority_has_room(const Group& group) const;
   // The same for large bodies, which also need room on the data drives.
   bool majority_has_room_for_bodies(const Group& group) const;
+  // Whether the system drive of this node or of a voter is short, and data drives could relieve it.
+  bool lacks_room_for_small_bodies(const Group& group) const;
 
  private:
   // From better to worse. The numbers are sent.

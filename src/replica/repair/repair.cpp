@@ -398,10 +398,14 @@ void Repair::attempt(const MissingBodies::Body& body) {
 }
 
 std::set<uint64_t> Repair::unusable_bodies(uint32_t shard) const {
-  std::set<uint64_t> out;
-  for (const State state :
-       {State::kWanted, State::kOverdue, State::kDeferred, State::kAway, State::kLost})
+  std::set<uint64_t> out = lost_bodies(shard);
+  for (const State state : {State::kWanted, State::kOverdue, State::kDeferred, State::kAway})
     out.insert(missing_.in_state(shard, state).begin(), missing_.in_state(shard, state).end());
+  return out;
+}
+
+std::set<uint64_t> Repair::lost_bodies(uint32_t shard) const {
+  std::set<uint64_t> out = missing_.in_state(shard, State::kLost);
   const std::string chunks = bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks);
   for (auto each = given_up_pieces_.lower_bound(chunks);
        each != given_up_pieces_.end() && each->first.starts_with(chunks); ++each)
@@ -572,13 +576,13 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
   for (const std::string& key : keys) {
     if (const auto body = shard::BodyName::of_row(key)) wanted_of[shard_of(key)].insert(*body);
   }
-  std::map<std::pair<uint32_t, shard::BodyName>, std::string> owners;
+  std::multimap<std::pair<uint32_t, shard::BodyName>, std::string> owners;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   for (const auto& [shard, wanted] : wanted_of) {
     const auto group = groups_.find(GroupId(shard));
     if (group == groups_.end()) continue;
     const shard::Keys rows = group->second->applier().keys();
-    Result<std::map<shard::BodyName, std::string>> found =
+    Result<shard::BodyOwners> found =
         services_.runtime.offload([&, &wanted = wanted] { return owners_of(*view, rows, wanted); });
     if (!found.ok()) continue;  // the next reader of this metadata reports the error
     for (auto& [body, owner] : *found)
@@ -587,14 +591,16 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
   std::set<std::string> logged;
   for (const std::string& key : keys) {
     const auto body = shard::BodyName::of_row(key);
-    const auto owner = body ? owners.find({shard_of(key), *body}) : owners.end();
-    if (owner == owners.end()) continue;  // no object owns the piece any more
-    unrepairable_.emplace(key, owner->second);
-    if (!logged.insert(owner->second).second) continue;
-    services_.observer.log.error("replica",
-                                 "an object is damaged, and there is no good copy: restore its "
-                                 "missing files, or upload it again",
-                                 {{"object", owner->second}});
+    if (!body) continue;
+    // There is none if no object owns the piece any more.
+    for (auto [owner, end] = owners.equal_range({shard_of(key), *body}); owner != end; ++owner) {
+      unrepairable_.emplace(key, owner->second);
+      if (!logged.insert(owner->second).second) continue;
+      services_.observer.log.error("replica",
+                                   "an object is damaged, and there is no good copy: restore its "
+                                   "missing files, or upload it again",
+                                   {{"object", owner->second}});
+    }
   }
 }
 

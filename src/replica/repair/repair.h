@@ -74,6 +74,8 @@ class Repair {
 
   // The large bodies of the shard that are missing or damaged here, without arriving ones.
   std::set<uint64_t> unusable_bodies(uint32_t shard) const;
+  // Those of them that no replica has intact.
+  std::set<uint64_t> lost_bodies(uint32_t shard) const;
 
   // --- Damaged pieces
 
@@ -175,7 +177,7 @@ class Repair {
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;
   // Keys of pieces, and the objects that own them.
-  std::map<std::string, std::string> unrepairable_;
+  std::multimap<std::string, std::string> unrepairable_;
   observe::Counter& fetched_;
   observe::Counter& adopted_;
   observe::Counter& repaired_;

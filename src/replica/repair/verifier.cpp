@@ -189,7 +189,7 @@ void Verifier::name_owners(Group& group, const std::vector<uint64_t>& bodies,
     wanted.insert({body, true});
   const shard::Keys keys = group.applier().keys();
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
-  Result<std::map<shard::BodyName, std::string>> found =
+  Result<shard::BodyOwners> found =
       services_.runtime.offload([&] { return owners_of(*view, keys, wanted); });
   if (!found.ok()) return;
   for (const auto& [body, owner] : *found) {

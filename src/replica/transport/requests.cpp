@@ -3,6 +3,18 @@
 #include "shard/command.h"
 
 namespace drumlin::replica {
+namespace {
+
+// A node that is down must not keep the others from relieving their system drives. Repacking does
+// not do that, so it can wait.
+Receipts::Needed receipts_needed(std::string_view command, bool lacks_room) {
+  if (!shard::is_kind<shard::KeepPack>(command)) return Receipts::Needed::kQuorum;
+  const auto decoded = shard::decode_command(command);
+  const bool repacks = !decoded.ok() || !get<shard::KeepPack>(decoded->payload).sources.empty();
+  return lacks_room && !repacks ? Receipts::Needed::kQuorum : Receipts::Needed::kAllVoters;
+}
+
+}  // namespace
 
 Group* Requests::find(uint32_t shard) const {
   const auto it = groups_.find(GroupId(shard));
@@ -44,7 +56,8 @@ Status Requests::admit_command(const Group& group, std::string_view command, Ins
     const Status here = repair_.complete(static_cast<uint32_t>(group.id().value()), body, deadline);
     if (!here.ok())
       return {here.is(Code::kNoSpace) ? Code::kNoSpace : Code::kUnavailable, here.message()};
-    DRUMLIN_TRY(receipts_.await_quorum(group, body, deadline));
+    const auto needed = receipts_needed(command, health_.lacks_room_for_small_bodies(group));
+    DRUMLIN_TRY(receipts_.await(group, body, needed, deadline));
   }
   return {};
 }
@@ -56,6 +69,12 @@ Result<std::string> Requests::propose(uint32_t shard, Buffer command, Instant de
     DRUMLIN_TRY(check_level(*group, shard::level_of(command.view())));
     const Status room = admit_command(*group, command.view(), deadline);
     if (room.is(Code::kNoSpace) && health_.hands_over(*group)) return not_leader({});
+    if (room.is(Code::kNoSpace) && shard::takes_space(command.view()) &&
+        services_.cluster.packing().on &&
+        services_.runtime.clock().now() < services_.room_expected_until) {
+      services_.runtime.probe("packs.write_waits_for_room");
+      return Status(Code::kExhausted, room.message() + ", until more small bodies are packed");
+    }
     DRUMLIN_TRY(room);
   }
   Result<std::string> reply = group->propose(std::move(command), deadline);

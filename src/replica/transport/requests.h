@@ -30,7 +30,8 @@ class Requests {
   void admit() { admitted_ = true; }
   bool admitted() const { return admitted_; }
 
-  // kNoSpace: the leader or a majority has no room for the command. Other errors as Group's.
+  // kNoSpace: the leader or a majority has no room for the command; kExhausted instead if packing
+  // is about to make some. Other errors as Group's.
   Result<std::string> propose(uint32_t shard, Buffer command, Instant deadline);
   Term term(uint32_t shard) const;
   Result<QueryReply> query(const QueryRequest& request, Instant deadline);

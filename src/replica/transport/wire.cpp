@@ -380,6 +380,7 @@ Rope encode(const StoreChunk& chunk) {
   root.adoptBytes(builder.data(chunk.bytes));
   root.setLabel(as_data(chunk.label));
   root.setChunkBytes(chunk.chunk_bytes);
+  root.setFreesSpace(chunk.frees_space);
   return std::move(builder).finish();
 }
 
@@ -392,6 +393,7 @@ Result<StoreChunk> StoreChunk::decode(const Blob& frame) {
         out.bytes = frame.share(bytes_of(root.getBytes()));
         out.label = bytes_of(root.getLabel());
         out.chunk_bytes = root.getChunkBytes();
+        out.frees_space = root.getFreesSpace();
         if (out.id.body == 0 || out.bytes.empty()) return malformed("chunk");
         return {};
       }));

@@ -164,6 +164,7 @@ struct StoreChunk {
   Blob bytes;
   std::string label;         // see kv::Batch
   uint32_t chunk_bytes = 0;  // as LargeBody::chunk_bytes; 0 from earlier releases
+  bool frees_space = false;  // its body replaces larger ones, so it may use some of the reserve
   static Result<StoreChunk> decode(const Blob& frame);
 };
 Rope encode(const StoreChunk& chunk);

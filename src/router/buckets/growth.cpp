@@ -34,8 +34,8 @@ constexpr bool kAddsNothing =
              s::SwitchSlot, s::ForgetFragments, s::Retired<2>, s::Retired<14>> ||
     // Quotas count an object wherever its bytes are.
     kIsAnyOf<T, s::NoteCopy, s::ForgetRemovals, s::ChangeDoubts, s::SetLabel, s::BeginMove,
-             s::FinishMove, s::BeginLocalCopy, s::KeepLocalCopy, s::NoteTierError,
-             s::ForgetRetired> ||
+             s::FinishMove, s::BeginLocalCopy, s::KeepLocalCopy, s::NoteTierError, s::ForgetRetired,
+             s::ScanForPacks, s::HurryPacks, s::BeginPack, s::KeepPack> ||
     // The primary has obeyed the quotas.
     kIsAnyOf<T, s::ChangeSite, s::SetSite, s::TrimSiteFeed, s::BeginCopy, s::KeepCopy, s::Stage,
              s::Publish, s::DropStaged>;

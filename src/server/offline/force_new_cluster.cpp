@@ -65,6 +65,12 @@ void say_what_may_be_missing(const node::Survivor& found) {
         "node has too few of their fragments. Keep the drives of the other nodes\n",
         found.unreadable_bodies);
   }
+  if (found.has_used_coding && found.has_used_packing) {
+    fmt::print(
+        "  - ALL small objects in packs that are erasure coded: each pack counts as one of the "
+        "above, and has up to {} objects\n",
+        shard::PackLimits().max_bodies);
+  }
   if (found.end_may_be_lost) {
     fmt::print(
         "  - what this node had acknowledged last: storage.sync was not \"always\", and it did not "

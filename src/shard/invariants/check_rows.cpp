@@ -11,6 +11,7 @@
 #include "shard/indexes/rows.h"
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
+#include "shard/packs/rows.h"
 #include "shard/read_value.h"
 #include "shard/site/items.h"
 #include "shard/tiers/rows.h"
@@ -51,6 +52,7 @@ class Owners {
     DRUMLIN_TRY(each_row<Prepared>(view_, keys_.all_prepared(), prepared));
     DRUMLIN_TRY(uploads());
     DRUMLIN_TRY(staged());
+    DRUMLIN_TRY(packs());
     DRUMLIN_TRY(compare_shared());
     DRUMLIN_TRY(each_row<ObjectParts>(view_, keys_.all_parts_of_objects(),
                                       [&](Reader key, const ObjectParts&) -> Status {
@@ -132,6 +134,13 @@ class Owners {
       return Status();
     });
   }
+  Status packs() {
+    return each_row<PackUse>(view_, keys_.packs(Keys::PackRow::kUse),
+                             [&](Reader key, const PackUse&) {
+                               own(key.u64_be());
+                               return Status();
+                             });
+  }
   Status uploads() {
     std::set<uint64_t> open;
     DRUMLIN_TRY(
@@ -196,6 +205,9 @@ Result<std::string> check_rows(const kv::View& view, const Keys& keys) {
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(wrong, check_tiers(view, keys));
+  }
+  if (wrong.empty()) {
+    DRUMLIN_ASSIGN(wrong, check_packs(view, keys));
   }
   if (wrong.empty()) {
     DRUMLIN_ASSIGN(const Stripes counted, count_stripes(view, keys));

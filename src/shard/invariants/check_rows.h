@@ -1,6 +1,7 @@
 // Verifies the invariants that relate several rows (shard.h), by reading every object:
 //
-//   - each large body (large/types.h) belongs to exactly one object or part, and exists
+//   - each large body (large/types.h) belongs to exactly one object, part or pack, and exists
+//   - the rows of packs agree with each other and with the objects (packs/types.h)
 //   - each list of parts belongs to an object
 //   - buckets have as many objects and bytes as their rows say (buckets/usage.h)
 #pragma once

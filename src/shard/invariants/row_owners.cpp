@@ -44,6 +44,10 @@ class RowOwners {
     Reader key(row.key().substr(Keys::kPrefixBytes));
     const uint8_t of_class = key.u8();
     switch (of_class) {
+      case 0x00:  // check_rows.h finds their owners
+        if (key.u8() == static_cast<uint8_t>(Keys::PackRow::kMember))
+          packed_.insert({key.u64_be(), key.u32_be()});
+        return true;
       case 0x01:  // the shard's own records
       case 0x05:
       case 0x09:
@@ -194,14 +198,15 @@ class RowOwners {
   // False if the body has an owner already.
   bool add_body(const BodyId& body, uint64_t size) {
     if (body.kind != BodyKind::kInline || size == 0) return true;
-    return inline_bodies_.emplace(std::pair(body.index, body.ordinal), false).second;
+    const std::pair id(body.index, body.ordinal);
+    return inline_bodies_.emplace(id, packed_.contains(id)).second;
   }
 
   bool is_owned_piece(std::string_view key) {
     const auto piece = bodies::PieceKey::decode(key);
     if (!piece) return false;
     const auto body = inline_bodies_.find({piece->body.index, piece->body.n});
-    if (body == inline_bodies_.end()) return false;
+    if (body == inline_bodies_.end() || packed_.contains(body->first)) return false;
     body->second = true;
     return true;
   }
@@ -212,8 +217,9 @@ class RowOwners {
   std::map<uint64_t, BucketRow> buckets_;     // by incarnation
   std::map<uint64_t, uint64_t> event_bytes_;  // the same
   std::map<uint64_t, uint64_t> records_;      // number of buckets, by owner
-  // By index and ordinal: whether a piece was found.
+  // By index and ordinal: whether a piece or a member row was found.
   std::map<std::pair<uint64_t, uint32_t>, bool> inline_bodies_;
+  std::set<std::pair<uint64_t, uint32_t>> packed_;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "bodies/keys/piece_key.h"
 #include "shard/large/codec.h"
 #include "shard/objects/versions.h"
+#include "shard/packs/rows.h"
 #include "shard/read_value.h"
 #include "shard/site/items.h"
 #include "shard/tiers/types.h"
@@ -16,7 +17,8 @@ class Search {
   Search(const kv::View& view, const Keys& keys, const std::set<BodyName>& bodies)
       : view_(view), keys_(keys), bodies_(bodies) {}
 
-  Result<std::map<BodyName, std::string>> run() {
+  Result<BodyOwners> run() {
+    DRUMLIN_TRY(find_packs());
     DRUMLIN_TRY(
         each_row<BucketRow>(view_, keys_.row(""), [&](Reader key, const BucketRow& row) -> Status {
           buckets_[row.incarnation] = key.rest();
@@ -75,9 +77,22 @@ class Search {
     return bucket == buckets_.end() ? "(a bucket that is gone)" : bucket->second;
   }
   void found(const BodyName& body, const std::string& owner) {
-    if (bodies_.contains(body)) owners_.emplace(body, owner);
+    if (bodies_.contains(body) && !owners_.contains(body)) owners_.emplace(body, owner);
+  }
+  Status find_packs() {
+    for (const BodyName& body : bodies_) {
+      if (!body.large || has_packs_) continue;
+      DRUMLIN_ASSIGN(const auto use, view_.get(keys_.pack_use(body.index)));
+      has_packs_ = use.has_value();
+    }
+    return {};
   }
   Status add(const BodyId& body, const std::string& owner) {
+    if (has_packs_ && body.kind == BodyKind::kInline) {
+      DRUMLIN_ASSIGN(const auto member, read_member(view_, keys_, InlineId::of(body)));
+      const BodyName pack{member ? member->pack : 0, true};
+      if (member && bodies_.contains(pack)) owners_.emplace(pack, owner);
+    }
     std::optional<BodyId> id = body;
     while (id && id->kind == BodyKind::kParts) {
       DRUMLIN_ASSIGN(const auto list, read_value<ObjectParts>(view_, keys_.parts_of_object(*id),
@@ -96,7 +111,8 @@ class Search {
   const Keys& keys_;
   const std::set<BodyName>& bodies_;
   std::map<uint64_t, std::string> buckets_;  // by incarnation
-  std::map<BodyName, std::string> owners_;
+  BodyOwners owners_;
+  bool has_packs_ = false;     // among `bodies_`
   std::set<BodyId> extended_;  // versions share them, and the first one is named
 };
 
@@ -108,8 +124,8 @@ std::optional<BodyName> BodyName::of_row(std::string_view key) {
   return BodyName{piece->body.index, piece->body.generation == bodies::BodyKey::kChunks};
 }
 
-Result<std::map<BodyName, std::string>> owners_of(const kv::View& view, const Keys& keys,
-                                                  const std::set<BodyName>& bodies) {
+Result<BodyOwners> owners_of(const kv::View& view, const Keys& keys,
+                             const std::set<BodyName>& bodies) {
   return Search(view, keys, bodies).run();
 }
 

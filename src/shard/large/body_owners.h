@@ -25,8 +25,10 @@ struct BodyName {
 };
 
 // The owner of each body that has one, such as "bucket/key" or "bucket/key, an upload that has not
-// ended". Reads every object of the shard, so call it rarely. Blocks for the disk. kCorrupt, kIo.
-Result<std::map<BodyName, std::string>> owners_of(const kv::View& view, const Keys& keys,
-                                                  const std::set<BodyName>& bodies);
+// ended". A pack has the owners of all its members. Reads every object of the shard, so call it
+// rarely. Blocks for the disk. kCorrupt, kIo.
+using BodyOwners = std::multimap<BodyName, std::string>;
+Result<BodyOwners> owners_of(const kv::View& view, const Keys& keys,
+                             const std::set<BodyName>& bodies);
 
 }  // namespace drumlin::shard

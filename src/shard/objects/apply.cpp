@@ -14,6 +14,7 @@
 #include "shard/objects/expiry.h"
 #include "shard/objects/kept_versions.h"
 #include "shard/objects/object_lock.h"
+#include "shard/packs/apply.h"
 #include "shard/replication/apply.h"
 #include "shard/tiers/apply.h"
 
@@ -63,15 +64,14 @@ Stored store_inline(Context& c, const ObjectName& name, std::string_view bytes) 
       bytes.size() <= kMaxValueInRecord) {
     out.value = bytes;
   } else if (!bytes.empty()) {
-    c.applied.bodies.push_back({true, out.body, bytes, bytes.size(), name.bucket + "/" + name.key});
+    store_pieces(c, out.body, bytes, name.bucket, name.key);
   }
   return out;
 }
 
 Status release(Context& c, const Stored& bytes) {
   if (bytes.body.kind != BodyKind::kInline) return release_parts(c, bytes.body);
-  if (bytes.size > 0) c.applied.bodies.push_back({false, bytes.body, {}, bytes.size, {}});
-  return {};
+  return release_inline(c, bytes.body, bytes.size);
 }
 
 Reply reply_of(Code code, Detail detail, uint64_t version) {

@@ -28,7 +28,7 @@ constexpr bool kChangesNoItem =
     kIsOneOf<T, Audit, CorrectTime, RaiseLevel, BeginCount, EndCount, TrimFeed, DropIndex,
              ReleaseHeld, PutRegistry, DropBody, AbortUpload, BeginCoding, FinishCoding, MoveSlot,
              SwitchSlot, ForgetFragments, BeginMove, FinishMove, BeginLocalCopy, KeepLocalCopy,
-             NoteTierError, ForgetRetired> ||
+             NoteTierError, ForgetRetired, ScanForPacks, HurryPacks, BeginPack, KeepPack> ||
     // They end transactions that were admitted.
     kIsOneOf<T, Decide, Finish, Forget, Fence> ||
     // They check the role themselves.

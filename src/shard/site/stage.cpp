@@ -7,6 +7,7 @@
 #include "shard/large/codec.h"
 #include "shard/large/parts.h"
 #include "shard/objects/apply.h"
+#include "shard/packs/apply.h"
 #include "shard/read.h"
 #include "shard/site/items.h"
 #include "shard/site/roles.h"
@@ -262,8 +263,7 @@ class Stager {
     if (!item.parts.empty()) return body_of_parts(item, name, object);
     if (item.bytes.size() != object.size) return std::optional<BodyId>();
     const BodyId body = c_.new_inline_body();
-    c_.applied.bodies.push_back(
-        {true, body, item.bytes, object.size, item.bucket + "/" + name.key});
+    store_pieces(c_, body, item.bytes, item.bucket, name.key);
     return std::optional(body);
   }
 

@@ -14,6 +14,7 @@ ROUTES = {
         "POST /v1/cluster/tokens?lifetime=0", "POST /v1/cluster/nodes/99/drain", "POST /v1/cluster/nodes/99/resume",
         "DELETE /v1/cluster/nodes/99", "POST /v1/cluster/replicas", "POST /v1/cluster/moves",
         "POST /v1/cluster/balance?dry-run", "POST /v1/drives", "DELETE /v1/drives?drive=none", "POST /v1/coding",
+        "POST /v1/packing",
         "GET /v1/health/bundle", "GET /v1/slow-requests"],
     "admin:ManageEvents": ["GET /v1/undelivered", "POST /v1/undelivered", "DELETE /v1/undelivered"],
     "admin:ManageOwnKeys": ["DELETE /v1/keys/NONE", "POST /v1/keys/NONE/enable", "POST /v1/keys/NONE/disable"],
@@ -36,7 +37,7 @@ ROUTES = {
     "admin:ViewStatus": [
         "GET /v1/status", "GET /v1/migrations", "GET /v1/copies", "GET /v1/verify", "GET /v1/segments",
         "GET /v1/shards/0/log", "GET /v1/history", "GET /v1/cluster", "GET /v1/transactions", "GET /v1/drives",
-        "GET /v1/coding", "GET /v1/health", "GET /v1/can-stop"],
+        "GET /v1/coding", "GET /v1/packing", "GET /v1/health", "GET /v1/can-stop"],
     "admin:ViewUsage": ["GET /v1/buckets"],
     "admin:ViewUsers": [
         "GET /v1/users", "GET /v1/users/none", "GET /v1/users/none/allowed", "GET /v1/policies",

@@ -446,6 +446,11 @@ class OpenApiTest(WorldTest):
             self.assertEqual(self.expect(200, name).json()["coding"]["scheme"], "4+2")
         self.expect(200, "setCoding", scheme="off", now=True)
         self.expect(200, "getCoding")
+        self.expect(409, "setPacking", now=True)
+        self.assertTrue(self.expect(200, "setPacking", mode="on", now=True).json()["enabled"])
+        self.assertTrue(self.expect(200, "getStatus").json()["packing"]["enabled"])
+        self.expect(200, "setPacking", mode="off")
+        self.assertFalse(self.expect(200, "getPacking").json()["enabled"])
 
     def namespaces(self) -> None:
         at = {"namespace": "things"}

@@ -596,9 +596,10 @@ TEST_F(CurrentFollowerTest, TakesAnEntryAtOnceAndTellsItsLeaderThatTheBodyIsMiss
 }
 
 struct ReceiptsTest : GateOfThreeTest {
-  Status await_quorum(Receipts& receipts) {
+  Status await_quorum(Receipts& receipts, Receipts::Needed needed = Receipts::Needed::kQuorum) {
     Status out;
-    world.run([&] { out = receipts.await_quorum(*set->group(0), body_of(first, chunks), kNever); });
+    world.run(
+        [&] { out = receipts.await(*set->group(0), body_of(first, chunks), needed, kNever); });
     return out;
   }
 };
@@ -612,6 +613,17 @@ TEST_F(ReceiptsTest, TheLeadersOwnCopyIsNoQuorum) {
   set->others = std::string();
   set->lacking = NodeId(2);
   EXPECT_TRUE(await_quorum(receipts).ok());
+}
+
+TEST_F(ReceiptsTest, APackNeedsEveryVoter) {
+  Outbox outbox(*services, {});
+  Receipts receipts(*services, outbox);
+  set->others = std::string();
+  set->lacking = NodeId(2);
+  receipts.take(NodeId(4), receipt_for(GroupId(0), body_of(first, chunks)));
+  EXPECT_TRUE(await_quorum(receipts, Receipts::Needed::kAllVoters).is(Code::kUnavailable));
+  set->lacking = NodeId();
+  EXPECT_TRUE(await_quorum(receipts, Receipts::Needed::kAllVoters).ok());
 }
 
 TEST_F(ReceiptsTest, OnlyThoseOfVotersForTheSameBytesCountAndEachOnce) {

@@ -1,4 +1,4 @@
-// What a byte costs, the state of erasure coding, and the drives of the node that answers.
+// What a byte costs, the state of erasure coding and of packs, and the drives of the node that answers.
 
 import { get, unless } from "../../api/http.js";
 import { h } from "../../lib/dom.js";
@@ -8,7 +8,7 @@ import { load } from "../../ui/load.js";
 import { table } from "../../ui/table.js";
 import { diskShare } from "./health.js";
 
-/** @import { Coding, Drive, DriveList } from "../../api/types.js" */
+/** @import { Coding, Drive, DriveList, Packing } from "../../api/types.js" */
 
 const CAPACITY_POLL_MS = 5000;
 
@@ -38,6 +38,23 @@ const codingCard = (coding) => card(
     coding.uncounted_shards > 0 && h("p.muted",
       `The numbers of ${plural(coding.uncounted_shards, "shard")} are missing or outdated.`))));
 
+/** @param {Required<Packing>} packing */
+const packingCard = (packing) => card(
+  { title: "Packs of small objects", about: "Set it with the command drumlin admin packing." },
+  body(stack(
+    facts([
+      ["Packing", packing.enabled ? "On" : "Off"],
+      ["Packed", bodies(packing.packed_bodies, packing.packed_bytes)],
+      ["Packs", count(packing.packs)],
+      ["Waste in packs", bytes(packing.waste_bytes)],
+      ["To pack", bodies(packing.backlog_bodies, packing.backlog_bytes)],
+    ]),
+    h("p", packing.notes.join(" ")),
+    packing.scanning_shards > 0 && h("p.muted",
+      `The older objects of ${plural(packing.scanning_shards, "shard")} are not counted yet.`),
+    packing.uncounted_shards > 0 && h("p.muted",
+      `The numbers of ${plural(packing.uncounted_shards, "shard")} are missing or outdated.`))));
+
 /** @param {Drive} drive */
 const stateOf = ({ state }) => badge(
   capitalize(state), state === "active" ? "good" : state === "draining" ? "warn" : "bad");
@@ -61,13 +78,16 @@ const drivesCard = ({ node, drives }) => card(
   { title: `Drives of node ${node}`, about: "Those of other nodes are on their pages." },
   drivesTable(drives));
 
-/** @returns {Promise<[Required<Coding>, DriveList | undefined]>} */
-const fetchCapacity = () => Promise.all([get("/v1/coding"), unless(get("/v1/drives"), 409)]);
+/** @returns {Promise<[Required<Coding>, Required<Packing>, DriveList | undefined]>} */
+const fetchCapacity = () =>
+  Promise.all([get("/v1/coding"), get("/v1/packing"), unless(get("/v1/drives"), 409)]);
 
 export const capacityPage = () => page({ title: "Capacity" },
-  load(fetchCapacity, ([coding, drives]) => stack(
+  load(fetchCapacity, ([coding, packing, drives]) => stack(
     coding.warnings.map((warning) =>
       notice(coding.unreadable_bodies > 0 ? "bad" : "warn", `${capitalize(warning)}.`)),
     drives?.warnings.map((warning) => notice("warn", `${capitalize(warning)}.`)),
+    packing.problem !== "" && notice("warn", `Packing is held up: ${packing.problem}.`),
     codingCard(coding),
+    packingCard(packing),
     drives && drivesCard(drives)), { every: CAPACITY_POLL_MS }));

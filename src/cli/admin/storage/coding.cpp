@@ -138,6 +138,7 @@ std::string capacity_in_status(const schema::NodeStatus& status) {
                        coding->scheme, cost_text(*coding),
                        bodies_text(coding->backlog_bodies, coding->backlog_bytes));
   }
+  if (status.packing) out += packing_in_status(*status.packing);
   return out;
 }
 

@@ -1,0 +1,154 @@
+#include "sim/check/bodies/pack_checker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/hash/digest.h"
+#include "node/parts.h"
+#include "shard/packs/rows.h"
+#include "shard/read_value.h"
+
+namespace drumlin::sim {
+
+PackChecker::PackChecker(const Plan& plan, Cluster& cluster, AppliedCommands& commands)
+    : plan_(plan), cluster_(cluster) {
+  if (!plan.has(FaultKind::kPacking)) return;
+  commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
+  cluster.replica_events().listen([this](const ReplicaEvent& event) { check_synced(event); });
+  cluster.add_condition([this](Cluster::Nodes set) {
+    std::string why;
+    for (uint32_t shard = 0; shard < cluster_.shards() && why.empty(); ++shard)
+      why = unfinished(shard, set);
+    return why;
+  });
+}
+
+void PackChecker::fail(GroupId group, const std::string& what) {
+  cluster_.verdict().safety("packs", fmt::format("shard {}: {}", group.value(), what));
+}
+
+size_t PackChecker::fewest_voters(GroupId group) const {
+  const raft::Membership members = cluster_.raft().members(group);
+  return std::min(members.voters.size(), members.joint() ? members.outgoing.size() : SIZE_MAX);
+}
+
+void PackChecker::note_written(const AppliedCommands::Entry& entry) {
+  const auto add = [&](std::string_view body) {
+    if (!body.empty()) written_[{entry.group, entry.index.value()}].push_back(xxh3(body));
+  };
+  const shard::Payload& payload = entry.command.payload;
+  const auto* const batch = get_if<shard::Batch>(&payload);
+  const auto* const prepare = get_if<shard::Prepare>(&payload);
+  if (const shard::Put* const put = shard::put_of(payload)) add(put->body);
+  if (batch != nullptr || prepare != nullptr) {
+    for (const shard::Operation& op : batch != nullptr ? batch->operations : prepare->operations)
+      add(op.body);
+  }
+  if (const auto* const stage = get_if<shard::Stage>(&payload)) {
+    for (const shard::SiteItem& item : stage->items)
+      add(item.bytes);
+  }
+}
+
+void PackChecker::applied(const AppliedCommands::Entry& entry) {
+  note_written(entry);
+  if (get_if<shard::BeginPack>(&entry.command.payload) != nullptr) {
+    voters_at_draft_[{entry.group, shard::decode_reply(entry.reply).value().version}] =
+        fewest_voters(entry.group);
+  }
+  const auto* const keep = get_if<shard::KeepPack>(&entry.command.payload);
+  if (keep == nullptr || shard::decode_reply(entry.reply).value().code != Code::kOk) return;
+  cluster_.verdict().evaluated("packs");
+  to_be_synced_.emplace(entry.group, entry.index);
+  const bool has_pack = keep->large.size > 0;
+  check_members(entry.group, keep->large.number,
+                has_pack ? check_copies(entry.group, *keep) : std::nullopt);
+}
+
+std::optional<std::string> PackChecker::check_copies(GroupId group, const shard::KeepPack& keep) {
+  const shard::LargeBody& pack = keep.large;
+  const drives::FileId id{static_cast<uint32_t>(group.value()), pack.number};
+  std::optional<std::string> bytes;
+  size_t holders = 0;
+  for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+    auto own = read_intact(cluster_.machine(node), id, {pack.size, pack.chunk_bytes, pack.crcs});
+    const bool is_excused = cluster_.may_have_lost(node, id.path()) ||
+                            cluster_.may_have_lost(node, std::string(drives::kLabelFile));
+    holders += own || is_excused ? 1 : 0;
+    if (own) bytes = std::move(own);
+  }
+  // The members may have changed since the proposal, and new voters fetch what they lack.
+  const size_t voters = std::min(fewest_voters(group), voters_at_draft_[{group, pack.number}]);
+  const bool may_be_short = plan_.may_be_full() || plan_.fill_kib != 0;
+  const size_t needed = may_be_short && keep.sources.empty() ? raft::majority_of(voters) : voters;
+  if (holders < needed) {
+    fail(group, fmt::format("pack {} is kept with {} durable copies, for {} voters", id.path(),
+                            holders, voters));
+  }
+  return bytes;
+}
+
+void PackChecker::check_members(GroupId group, uint64_t pack,
+                                const std::optional<std::string>& bytes) {
+  const shard::Keys keys(static_cast<uint32_t>(group.value()), 1);
+  const auto rows = cluster_.newest_rows(group, keys.all());
+  if (rows == nullptr) return;
+  if (const std::string wrong = shard::check_packs(*rows, keys).value(); !wrong.empty())
+    fail(group, wrong);
+  const auto members = shard::members_of(*rows, keys, pack).value();
+  if (!bytes || !members) return;
+  for (const auto& [id, place] : *members) {
+    const uint64_t hash = xxh3(std::string_view(*bytes).substr(place.offset, place.size));
+    if (std::ranges::contains(written_[{group, id.index}], hash)) continue;
+    fail(group, fmt::format("pack {} has other bytes than entry {} for its body {}",
+                            shard::body_name(pack), id.index, id.ordinal));
+  }
+}
+
+void PackChecker::check_synced(const ReplicaEvent& event) {
+  if (event.what != ReplicaEvent::What::kApplied ||
+      to_be_synced_.erase({event.group, event.index}) == 0)
+    return;
+  const auto number = static_cast<uint32_t>(event.node.value());
+  node::Node* const node = cluster_.node(number);
+  if (node == nullptr || !cluster_.machine(number).running()) return;
+  const auto place = node->parts().data->wal->locate(event.group, event.index);
+  if (!place || cluster_.machine(number).disk().durable(place->file, place->offset, place->length))
+    return;
+  fail(event.group,
+       fmt::format("node {} applies the pack of entry {}, which a power cut would lose", number,
+                   event.index.value()));
+}
+
+// The bounds are computed here once more, so that a mistake in the product's is noticed.
+std::string PackChecker::unfinished(uint32_t shard, Cluster::Nodes set) {
+  const GroupId group(shard);
+  const auto is_present = [set](NodeId node) {
+    return Cluster::holds(set, static_cast<uint32_t>(node.value()));
+  };
+  const placement::PackingChoice& choice = cluster_.registry().packing;
+  const shard::Keys keys(shard, 1);
+  const auto rows = cluster_.newest_rows(group, keys.all());
+  if (rows == nullptr || !cluster_.is_observed() || !cluster_.serves_all_features() ||
+      !std::ranges::all_of(cluster_.replicas_of(shard), is_present)) {
+    return {};
+  }
+  const shard::PackTotals totals = shard::count_packs(*rows, keys).value();
+  const shard::PackLimits& limits = cluster_.config(1).packs;
+  std::string why;
+  if (choice.on && !shard::read_packing(*rows, keys).value().scanned) why = "it is not scanned";
+  if (choice.on &&
+      (totals.waiting_bodies >= limits.max_bodies || totals.waiting_bytes >= limits.min_bytes))
+    why = fmt::format("{} bodies wait for a pack", totals.waiting_bodies);
+  const auto check = [&](Reader key, const shard::PackUse& use) {
+    if (3 * use.member_bytes <= 2 * use.bytes)
+      why = fmt::format("pack {} has a third of waste", shard::body_name(key.u64_be()));
+    return Status();
+  };
+  DRUMLIN_CHECK_OK(
+      shard::each_row<shard::PackUse>(*rows, keys.packs(shard::Keys::PackRow::kUse), check));
+  return why.empty() ? why : fmt::format("shard {}: {}", shard, why);
+}
+
+}  // namespace drumlin::sim

@@ -1,0 +1,13 @@
+// Adds the packing of small bodies to a plan of any kind.
+#pragma once
+
+#include "base/rng.h"
+#include "sim/plan/plan.h"
+
+namespace drumlin::sim {
+
+// Packs are large bodies, so they need no allowance of their own among the faults. `shared`: the
+// plan whose holds apply to this cluster. REQUIRES: the rest of the plan has been drawn.
+void draw_packs(Rng rng, const Scenario& scenario, Plan& plan, Plan& shared);
+
+}  // namespace drumlin::sim

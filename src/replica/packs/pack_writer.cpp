@@ -1,0 +1,129 @@
+#include "replica/packs/pack_writer.h"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "replica/packs/pack_reader.h"
+#include "replica/read_state.h"
+
+namespace drumlin::replica {
+namespace {
+
+// Reads the first bodies, until they fill a chunk. One that cannot be read is empty. A damaged
+// piece is noted for its repair by the read itself.
+Result<std::vector<Blob>> read_first_bodies(const Services& services, const kv::View& view,
+                                            const shard::Keys& keys,
+                                            std::span<const shard::PackedBody> bodies) {
+  std::vector<Blob> out;
+  uint64_t bytes = 0;
+  for (const shard::PackedBody& body : bodies) {
+    const bodies::BodyKey key{keys.shard(), keys.generation(), body.id.index, body.id.ordinal};
+    Result<Blob> read = services.bodies.read(key, 0, body.size, view);
+    if (read.is(Code::kIo)) return read.status();
+    out.push_back(read.ok() && read->size() == body.size ? std::move(*read) : Blob());
+    if (bytes += body.size; bytes >= services.options.chunk_bytes) break;
+  }
+  return out;
+}
+
+}  // namespace
+
+PackWriter::PackWriter(Services& services, Group& group, PackTransport::Upload& upload,
+                       Options options, Cancellation& stop)
+    : services_(services),
+      group_(group),
+      upload_(upload),
+      options_(options),
+      stop_(stop),
+      shard_(static_cast<uint32_t>(group.id().value())) {}
+
+Instant PackWriter::deadline() const {
+  return after(services_.runtime.clock(), services_.options.request_timeout);
+}
+
+Status PackWriter::store_chunk() {
+  if (stop_.cancelled() || group_.core().role() != raft::Role::kLeader) return not_leader({});
+  const Blob bytes(std::exchange(chunk_, {}));
+  shard::LargeBody& large = pack_.large;
+  large.number = upload_.number();
+  large.chunk_bytes = services_.options.chunk_bytes;
+  const ChunkId id{shard_, large.number, static_cast<uint32_t>(large.crcs.size())};
+  large.size += bytes.size();
+  large.crcs.push_back(bytes.crc32c());
+  if (!options_.is_urgent) {
+    DRUMLIN_TRY(services_.coding_rate.pass(services_.runtime, bytes.size(),
+                                           services_.options.coding_bytes_per_s, &stop_));
+  }
+  return upload_.store(
+      {id, large.crcs.back(), bytes, "(pack)", large.chunk_bytes, options_.frees_space},
+      deadline());
+}
+
+Status PackWriter::add(const shard::InlineId& id, const Blob& bytes) {
+  pack_.bodies.push_back({id, bytes.size(), bytes.crc32c()});
+  const size_t chunk_bytes = services_.options.chunk_bytes;
+  for (std::string_view rest = bytes.view(); !rest.empty();) {
+    const std::string_view part = rest.substr(0, chunk_bytes - chunk_.size());
+    chunk_.reserve(chunk_bytes);
+    chunk_ += part;
+    rest.remove_prefix(part.size());
+    if (chunk_.size() == chunk_bytes) DRUMLIN_TRY(store_chunk());
+  }
+  return {};
+}
+
+Result<std::vector<shard::InlineId>> PackWriter::add_waiting(
+    const std::vector<shard::PackedBody>& bodies) {
+  std::vector<shard::InlineId> left_out;
+  for (std::span<const shard::PackedBody> rest = bodies; !rest.empty();) {
+    DRUMLIN_ASSIGN(const std::vector<Blob> read,
+                   read_state(services_, group_, [&](const auto& view, const auto& keys) {
+                     return read_first_bodies(services_, view, keys, rest);
+                   }));
+    for (const Blob& bytes : read) {
+      const shard::InlineId id = rest.front().id;
+      rest = rest.subspan(1);
+      if (bytes.empty()) left_out.push_back(id);
+      if (!bytes.empty()) DRUMLIN_TRY(add(id, bytes));
+    }
+  }
+  return left_out;
+}
+
+// Reads whole chunks: each once, in order, and with one timeout if it is lost.
+Result<std::vector<shard::InlineId>> PackWriter::add_members_of(uint64_t pack) {
+  DRUMLIN_ASSIGN(const auto members,
+                 read_state(services_, group_, [&](const auto& view, const auto& keys) {
+                   return shard::members_of(view, keys, pack);
+                 }));
+  std::optional<ChunkId> last;
+  Result<Blob> chunk = Blob();
+  const auto read_range = [&](const ReadChunk& range) -> Result<Blob> {
+    if (std::exchange(last, range.id) != range.id)
+      chunk = services_.pack_transport->read({range.id, 0, UINT32_MAX}, deadline());
+    DRUMLIN_TRY(chunk.status());
+    return chunk->slice(chunk->view().substr(std::min(range.first, chunk->size()), range.count));
+  };
+  std::vector<shard::InlineId> left_out;
+  for (const shard::PlacedBody& body : members.value_or(std::vector<shard::PlacedBody>())) {
+    if (stop_.cancelled()) return not_leader({});
+    const Result<Blob> bytes = read_packed_body(services_, shard_, body, read_range, deadline());
+    if (bytes.is(Code::kCorrupt) || services_.runtime.buggify("packs.member_unreadable")) {
+      left_out.push_back(body.id);
+      continue;
+    }
+    DRUMLIN_TRY(bytes.status());
+    DRUMLIN_TRY(add(body.id, *bytes));
+  }
+  return left_out;
+}
+
+Result<shard::KeepPack> PackWriter::finish() {
+  if (!chunk_.empty()) DRUMLIN_TRY(store_chunk());
+  if (pack_.large.size > 0) DRUMLIN_TRY(upload_.finish(pack_.large, deadline()));
+  return std::move(pack_);
+}
+
+}  // namespace drumlin::replica
