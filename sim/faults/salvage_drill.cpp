@@ -12,6 +12,7 @@
 #include "shard/coding/rows.h"
 #include "shard/large/parts.h"
 #include "shard/large/rows.h"
+#include "shard/packs/rows.h"
 #include "shard/placement.h"
 #include "shard/read_value.h"
 #include "shard/recovery/own_key.h"
@@ -118,6 +119,32 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
       names.insert(buckets[row.incarnation] = name.rest());
       return Status();
     };
+    const auto bytes_in_pieces = [&](const std::string& prefix, const std::string& name) {
+      uint64_t bytes = 0;
+      const auto piece = view->cursor(prefix, shard::Keys::after_prefix(prefix));
+      for (; piece->valid() && !piece->value().empty(); piece->next()) {
+        bytes += piece->value().size() - bodies::KvBodyStore::kHeaderBytes;
+        if (watch) copies_.watch(name, piece->value());
+      }
+      return bytes;
+    };
+    const auto bytes_in_files = [&](const shard::LargeBody& body, const std::string& name) {
+      uint64_t bytes = 0;
+      const auto layout = shard::layout_of(*view, keys, body.number);
+      if (layout.ok() && *layout) {
+        const ShardBodies rows{shard, {{(*layout)->set}, 0, 0}, {{body.number, body}}, {}, {}};
+        if (has_enough_fragments(cluster_, rows, body)) bytes += body.size;
+      }
+      for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
+        for (const std::string& chunk : chunks_in_file(*disk, shard, body)) {
+          bytes += chunk.size();
+          // LastCopyChecker sees only the deletions on system drives.
+          if (watch && disk == &cluster_.machine(node).disk())
+            copies_.watch(name, std::string(bodies::KvBodyStore::kHeaderBytes, '\0') + chunk);
+        }
+      }
+      return bytes;
+    };
     const auto note_object = [&](Reader key, const shard::ObjectRecord& record) -> Status {
       const std::string row(Reader(key).rest());
       const uint64_t incarnation = key.u64_be();
@@ -126,30 +153,24 @@ SalvageDrill::Objects SalvageDrill::objects_of(uint32_t shard, bool watch,
       object = {buckets[incarnation], std::string(key.rest()), record.attributes.etag, true};
       DRUMLIN_ASSIGN(const auto prefixes, pieces_of(*view, keys, record));
       uint64_t bytes = 0;
-      for (const std::string& prefix : prefixes) {
-        const auto piece = view->cursor(prefix, shard::Keys::after_prefix(prefix));
-        for (; piece->valid() && !piece->value().empty(); piece->next()) {
-          bytes += piece->value().size() - bodies::KvBodyStore::kHeaderBytes;
-          if (watch) copies_.watch(object.bucket + "/" + object.key, piece->value());
-        }
-      }
+      const std::string name = object.bucket + "/" + object.key;
+      for (const std::string& prefix : prefixes)
+        bytes += bytes_in_pieces(prefix, name);
       DRUMLIN_ASSIGN(const auto large, shard::parts_of(*view, keys, record.body, false));
       for (const shard::ObjectPart& part : large) {
         DRUMLIN_ASSIGN(const auto body, shard::read_large_body(*view, keys, part.body));
-        if (!body) continue;
-        const auto layout = shard::layout_of(*view, keys, part.body);
-        if (layout.ok() && *layout) {
-          const ShardBodies rows{shard, {{(*layout)->set}, 0, 0}, {{body->number, *body}}, {}, {}};
-          if (has_enough_fragments(cluster_, rows, *body)) bytes += body->size;
-        }
-        for (const SimDisk* disk : disks_of(cluster_.machine(node))) {
-          for (const std::string& chunk : chunks_in_file(*disk, shard, *body)) {
-            bytes += chunk.size();
-            // LastCopyChecker sees only the deletions on system drives.
-            if (!watch || disk != &cluster_.machine(node).disk()) continue;
-            copies_.watch(object.bucket + "/" + object.key,
-                          std::string(bodies::KvBodyStore::kHeaderBytes, '\0') + chunk);
-          }
+        if (body) bytes += bytes_in_files(*body, name);
+      }
+      if (record.body.kind == shard::BodyKind::kInline) {
+        DRUMLIN_ASSIGN(const auto member,
+                       shard::read_member(*view, keys, shard::InlineId::of(record.body)));
+        DRUMLIN_ASSIGN(const auto pack,
+                       shard::read_large_body(*view, keys, member ? member->pack : 0));
+        if (member && pack) {
+          const std::string chunks =
+              bodies::PieceKey::prefix(shard, bodies::BodyKey::kChunks, member->pack);
+          if (bytes_in_pieces(chunks, name) + bytes_in_files(*pack, name) >= pack->size)
+            bytes += member->size;
         }
       }
       object.readable = bytes >= record.body_bytes();  // more if it is encrypted

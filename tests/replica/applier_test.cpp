@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "replica/packs/packed_reads.h"
 #include "shard/query.h"
 #include "tests/support/no_watch.h"
 #include "tests/support/storage.h"
@@ -66,9 +67,13 @@ struct ApplierTest : ::testing::Test {
   ApplierTest() : services(storage.services(world, world.observer())) { open(); }
   void open() { applier = *Applier::open(services, kShard); }
   void apply(const raft::Entry& e) { ASSERT_TRUE(applier->try_apply(e, reply).ok()); }
+  Result<QueryReply> ask(const QueryRequest& request, Instant deadline) {
+    PackedReads none;
+    return applier->query(request, deadline, none);
+  }
   QueryReply query(const QueryRequest& request) {
     Result<QueryReply> out = Status(Code::kCancelled);
-    world.run([&] { out = applier->query(request, kNever); });
+    world.run([&] { out = ask(request, kNever); });
     return out.value();
   }
   std::string body(const QueryRequest& request) { return std::string(query(request).body.view()); }
@@ -243,7 +248,7 @@ TEST_F(ApplierTest, AReadThatHasWaitedTooLongIsNotRun) {
   patiences.insert(patiences.end(), {5s, 10s, 15s});
   for (const Duration patience : patiences) {
     world.spawn("reader", [this, start, patience, &codes] {
-      const auto out = applier->query(get("k"), start + patience);
+      const auto out = ask(get("k"), start + patience);
       codes.push_back(out.ok() ? Code::kOk : out.code());
     });
   }
@@ -266,7 +271,7 @@ struct ApplierWithJobs : ApplierTest {
     world.spawn("reader", [this, second, cold] {
       (void)world.sleep_for(std::chrono::seconds(second));
       storage.kv.blocked = cold;
-      const std::string got(applier->query(get("k"), kNever)->body.view());
+      const std::string got(ask(get("k"), kNever)->body.view());
       note(fmt::format("read of {}: {}", second, got));
     });
   }
@@ -310,21 +315,19 @@ TEST_F(ApplierTest, DamagedBodiesAreErrorsNotBytes) {
   apply(put(2, "k", "hello"));
   const std::string body_key = drumlin::test::MapBodies::key({kShard, 1, 2, 0});
   storage.kv.state()[body_key] = "hell";
-  world.run([&] { EXPECT_TRUE(applier->query(get("k"), kNever).is(Code::kCorrupt)); });
-  world.run([&] {
-    EXPECT_TRUE(applier->query(get("k", {0, 2}), kNever).ok()) << "that part is there";
-  });
+  world.run([&] { EXPECT_TRUE(ask(get("k"), kNever).is(Code::kCorrupt)); });
+  world.run([&] { EXPECT_TRUE(ask(get("k", {0, 2}), kNever).ok()) << "that part is there"; });
   storage.kv.state().erase(body_key);
-  world.run([&] { EXPECT_FALSE(applier->query(get("k"), kNever).ok()); });
+  world.run([&] { EXPECT_FALSE(ask(get("k"), kNever).ok()); });
 }
 
 TEST_F(ApplierTest, MalformedQueriesAreRefused) {
   QueryRequest bad = get("k");
   bad.query = "x";
-  world.run([&] { EXPECT_TRUE(applier->query(bad, kNever).is(Code::kCorrupt)); });
+  world.run([&] { EXPECT_TRUE(ask(bad, kNever).is(Code::kCorrupt)); });
   // A body of something that is no object.
   bad.query = shard::encode_query(shard::ListBuckets{});
-  world.run([&] { EXPECT_FALSE(applier->query(bad, kNever).ok()); });
+  world.run([&] { EXPECT_FALSE(ask(bad, kNever).ok()); });
 }
 
 TEST_F(ApplierTest, AStateThatIsGivenUpIsGoneForGood) {

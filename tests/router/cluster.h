@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "placement/planner.h"
+#include "replica/packs/packed_reads.h"
 #include "replica/replica_set.h"
 #include "router/router.h"
 #include "router/shard_client.h"
@@ -174,7 +175,8 @@ class Cluster {
   std::string ask(uint32_t shard, const shard::Query& query) {
     replica::QueryRequest request;
     request.query = shard::encode_query(query);
-    return appliers[shard]->query(request, kNever).value().reply;
+    replica::PackedReads none;
+    return appliers[shard]->query(request, kNever, none).value().reply;
   }
   LogIndex applied(uint32_t shard) const { return appliers[shard]->applied(); }
   size_t transactions(uint32_t shard) const { return appliers[shard]->transactions().size(); }
@@ -255,7 +257,8 @@ class Cluster {
     const auto refused = refuse_queries.find(request.shard);
     if (refused != refuse_queries.end()) return refused->second;
     if (before_query) before_query(shard::decode_query(request.query).value());
-    DRUMLIN_ASSIGN(const auto reply, appliers[request.shard]->query(request, kNever));
+    replica::PackedReads none;
+    DRUMLIN_ASSIGN(const auto reply, appliers[request.shard]->query(request, kNever, none));
     return replica::encode(reply);
   }
 

@@ -92,6 +92,9 @@ class SpaceClient {
       const uint64_t room = uint64_t{plan_.fill_kib} << 10;
       cluster_.limit_disk(node,
                           kDrillReserve + room + rng_.below(node == nodes_[0] ? 1 : room / 2));
+      // Packs carry the objects on to the data drives, which must fill too.
+      if (plan_.has(FaultKind::kPacking))
+        fill_drives(cluster_.machine(node), kDrillReserve + rng_.below(room / 4));
     }
     pause(3s);  // until the nodes have told each other
     // Few enough objects to be cheap, and small enough to go through the log.
