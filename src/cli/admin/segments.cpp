@@ -51,7 +51,8 @@ void print(const std::vector<schema::Segment>& segments, uint64_t least_waste_pe
     bytes += segment.bytes;
     waste += dead;
   }
-  fmt::print("{} bytes, {} of them are of objects that are gone\n", bytes, waste);
+  fmt::print("{} bytes, {} of them are of objects that are gone or have moved into packs\n", bytes,
+             waste);
 }
 
 Status compact(Runtime& runtime, const Settings& settings, uint32_t waste_percent) {
@@ -117,6 +118,13 @@ int run_admin_compact(const Settings& settings, uint32_t waste_percent, bool dry
     }
     DRUMLIN_ASSIGN(const schema::SegmentReport report, count(runtime, settings));
     print(report.segments, waste_percent);
+    DRUMLIN_ASSIGN(const schema::NodeStatus status,
+                   ask_node(runtime, settings, "GET", "/v1/status"));
+    if (status.packing) {
+      fmt::print(
+          "The packs of the whole cluster would be compacted too: `drumlin admin packing` "
+          "shows their waste.\n");
+    }
     return {};
   });
 }

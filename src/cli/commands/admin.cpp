@@ -95,8 +95,9 @@ void add_segments(CLI::App& admin, Arguments& args, CompactFlags& own) {
   CLI::App& compact =
       add_client_command(admin, "compact", "free the space of deleted objects now", args);
   compact
-      .add_option("--waste", own.waste_percent,
-                  "compact files with at least this percentage unused; from 50 it is automatic")
+      .add_option(
+          "--waste", own.waste_percent,
+          "compact files and packs with at least this percentage unused; from 50 it is automatic")
       ->check(CLI::Range(1, 50))
       ->capture_default_str();
   compact.add_flag("--dry-run", own.dry_run, "only list the files that would be compacted");

@@ -5,6 +5,7 @@
 
 #include "node/admin/admin.h"
 #include "node/admin/capacity.h"
+#include "node/health/condition.h"
 #include "placement/changes.h"
 #include "placement/slots.h"
 
@@ -17,22 +18,23 @@ schema::Strings notes_on_packing(const placement::Registry& cluster, const Confi
   schema::Strings notes;
   const std::string bodies = fmt::format("Bodies from {} KiB up to storage.inline_bytes",
                                          config.packs.min_body_bytes >> 10U);
+  const std::string copies = health::counted(cluster.copies(), "copy", "copies");
   if (!cluster.packing.on) {
-    notes.push_back(fmt::format("{} stay on the system drives, in {} copies.{}", bodies,
-                                cluster.copies(),
+    notes.push_back(fmt::format("{} stay on the system drives, in {}.{}", bodies, copies,
                                 cluster.packing.changes == 0 ? "" : " Existing packs stay."));
     return notes;
   }
   notes.push_back(bodies + " move into packs, which are stored like large bodies.");
   const coding::Scheme scheme = cluster.coding.scheme;
   if (scheme.data == 0) {
-    notes.push_back(fmt::format("Packs have {} copies, until `drumlin admin coding` sets a scheme.",
-                                cluster.copies()));
+    notes.push_back(
+        fmt::format("Packs have {}, until `drumlin admin coding` sets a scheme.", copies));
     return notes;
   }
   notes.push_back(fmt::format(
       "Packs are coded {}, so a byte costs {} instead of {}, and up to half as much again after "
-      "deletes.",
+      "deletes. New packs have copies until they are converted, and very small ones until they are "
+      "merged.",
       scheme.name(), static_cast<double>(scheme.slots()) / scheme.data, cluster.copies()));
   notes.emplace_back(
       "Packed objects then survive only the losses that `drumlin admin coding` names. One "

@@ -11,9 +11,11 @@ namespace drumlin::node {
 Result<std::string> loss_by_counts(const membership::Survey& survey, size_t shards) {
   const replica::CodingReport counted = survey.coding();
   if (counted.unreadable_bodies > 0) {
-    return fmt::format("  - {} too few fragments on the remaining drives\n",
-                       health::counted(counted.unreadable_bodies, "coded body, which has",
-                                       "coded bodies, which have"));
+    return fmt::format(
+        "  - {} too few fragments on the remaining drives (a pack of small objects "
+        "counts as one)\n",
+        health::counted(counted.unreadable_bodies, "coded body, which has",
+                        "coded bodies, which have"));
   }
   const auto lacks_leader = [](const auto& leader) { return leader.second == nullptr; };
   const auto leaderless =

@@ -144,7 +144,8 @@ std::string lost_fragments(const placement::Nodes& remaining, const Remains& rem
   if (bodies == 0) return {};
   return fmt::format(
       "  - {} erasure-coded objects or parts, which have too few fragments on the remaining "
-      "nodes. Keep the data drives of the lost nodes: `drumlin admin drive add --adopt` can make "
+      "nodes (a pack of small objects counts as one). Keep the data drives of the lost nodes: "
+      "`drumlin admin drive add --adopt` can make "
       "these readable again\n",
       bodies);
 }

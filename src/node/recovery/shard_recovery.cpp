@@ -317,10 +317,10 @@ Result<std::string> ShardRecovery::cost_of_copies(const Plan& plan) {
   }
   if (bodies == 0) return std::string();
   return fmt::format(
-      "  - {} large objects or parts, which the remaining nodes have not fetched yet. Keep the "
+      "  - {} large objects or parts{}, which the remaining nodes have not fetched yet. Keep the "
       "data drives of the lost nodes: `drumlin admin drive add --adopt` can make these readable "
       "again\n",
-      bodies);
+      bodies, parts_.registry.get().packing.changes == 0 ? "" : ", or packs of many small objects");
 }
 
 Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) {

@@ -13,6 +13,10 @@ namespace {
 constexpr uint64_t kFetchedBytes = 32U << 20U;
 // A fetch in progress also has a fiber and requests, whose number must be limited too.
 constexpr uint64_t kMinBytesOfFetch = 128U << 10U;
+// A fetch that takes longer probably waits for a node or a drive, and holds no bytes yet. Such
+// fetches have a limit of their own, so that they do not delay the reads of other packs.
+constexpr Duration kStalledAfter = 500ms;
+constexpr uint64_t kStalledTimesLimit = 4;
 constexpr Duration kFetchKeptFor = 5s;
 // Long enough for the next attempt, and short enough that a repair is noticed.
 constexpr Duration kFailureKeptFor = 500ms;
@@ -54,13 +58,16 @@ Result<Blob> read_packed_body(const Services& services, uint32_t shard,
 
 struct PackReader::Fetch {
   Fetch(Runtime& runtime, Key of)
-      : key(std::move(of)), on_end(runtime.scheduler(), runtime.clock()) {}
+      : key(std::move(of)),
+        stalled_from(after(runtime.clock(), kStalledAfter)),
+        on_end(runtime.scheduler(), runtime.clock()) {}
   uint64_t bytes() const { return result ? key.second.size : bytes_in_progress(key.second); }
   static uint64_t bytes_in_progress(const shard::PackMember& place) {
     return std::max(place.size, kMinBytesOfFetch);
   }
 
   const Key key;
+  const Instant stalled_from;
   std::optional<Result<Blob>> result;
   Instant kept_until = kNever;
   WaitQueue on_end;
@@ -132,8 +139,15 @@ Result<std::shared_ptr<PackReader::Fetch>> PackReader::find_or_begin(uint32_t sh
     while (bytes_ + needed > limit && !ended_.empty())
       forget_oldest();
     if (bytes_ + needed <= limit || fetches_.empty()) break;
-    if (on_room_.wait(deadline) != Wake::kNotified)
+    const Instant now = services_.runtime.clock().now();
+    uint64_t stalled = 0;
+    for (const auto& [other, fetch] : fetches_)
+      stalled += !fetch->result && now >= fetch->stalled_from ? fetch->bytes() : 0;
+    if (bytes_ + needed <= limit + std::min(stalled, kStalledTimesLimit * limit)) break;
+    if (now >= deadline ||
+        on_room_.wait(std::min(deadline, now + kStalledAfter)) == Wake::kCancelled) {
       return Status(Code::kTimeout, "too many packed bodies are being read");
+    }
   }
   auto fetch = std::make_shared<Fetch>(services_.runtime, key);
   fetches_.emplace(key, fetch);

@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <utility>
 
 #include "replica/packs/pack_reader.h"
 #include "replica/read_state.h"
+#include "runtime/fan_out.h"
 
 namespace drumlin::replica {
 namespace {
+
+constexpr size_t kMembersReadAtOnce = 32;
 
 // Reads the first bodies, until they fill a chunk. One that cannot be read is empty. A damaged
 // piece is noted for its repair by the read itself.
@@ -107,15 +111,40 @@ Result<std::vector<shard::InlineId>> PackWriter::add_members_of(uint64_t pack) {
     return chunk->slice(chunk->view().substr(std::min(range.first, chunk->size()), range.count));
   };
   std::vector<shard::InlineId> left_out;
+  std::vector<shard::PlacedBody> in_damaged_chunks;
+  bool is_away = false;
   for (const shard::PlacedBody& body : members.value_or(std::vector<shard::PlacedBody>())) {
     if (stop_.cancelled()) return not_leader({});
-    const Result<Blob> bytes = read_packed_body(services_, shard_, body, read_range, deadline());
-    if (bytes.is(Code::kCorrupt) || services_.runtime.buggify("packs.member_unreadable")) {
+    if (is_away || services_.runtime.buggify("packs.member_unreadable")) {
       left_out.push_back(body.id);
       continue;
     }
-    DRUMLIN_TRY(bytes.status());
-    DRUMLIN_TRY(add(body.id, *bytes));
+    const Result<Blob> bytes = read_packed_body(services_, shard_, body, read_range, deadline());
+    if (bytes.ok()) {
+      DRUMLIN_TRY(add(body.id, *bytes));
+    } else if (bytes.is(Code::kCorrupt)) {
+      in_damaged_chunks.push_back(body);
+    } else {
+      // Its drive or its holders are away, which must not hold up the shard's other packs.
+      is_away = true;
+      left_out.push_back(body.id);
+    }
+  }
+  // Damage mostly hits a few members of a chunk, and a read of the others' ranges avoids it.
+  const auto read_exactly = [&](const ReadChunk& range) {
+    return services_.pack_transport->read(range, deadline());
+  };
+  for (const auto some : in_damaged_chunks | std::views::chunk(kMembersReadAtOnce)) {
+    if (stop_.cancelled()) return not_leader({});
+    const std::span<const shard::PlacedBody> bodies(some);
+    const auto read =
+        results_of(services_.runtime, "read member", bodies.size(), bodies.size(), [&](size_t i) {
+          return read_packed_body(services_, shard_, bodies[i], read_exactly, deadline());
+        });
+    for (size_t i = 0; i < bodies.size(); ++i) {
+      if (!read[i].ok()) left_out.push_back(bodies[i].id);
+      if (read[i].ok()) DRUMLIN_TRY(add(bodies[i].id, *read[i]));
+    }
   }
   return left_out;
 }

@@ -12,6 +12,8 @@
 #include "runtime/hedge.h"
 #include "shard/large/body_owners.h"
 #include "shard/large/rows.h"
+#include "shard/packs/types.h"
+#include "shard/read_value.h"
 
 namespace drumlin::replica {
 namespace {
@@ -518,6 +520,7 @@ size_t Repair::restore_damaged(Instant deadline) {
   const size_t whole = restore_all(damaged_pieces_, &Repair::restore, deadline, nowhere);
   for (const std::string& key : nowhere)
     given_up_pieces_[key] = time_of_next_attempt();
+  std::erase_if(nowhere, [this](const std::string& key) { return unrepairable_.contains(key); });
   log_unrepairable(std::move(nowhere));
   return whole;
 }
@@ -567,7 +570,6 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
 
 // Logs the object's name, because only a new upload can repair it.
 void Repair::log_unrepairable(std::vector<std::string> keys) {
-  std::erase_if(keys, [this](const std::string& key) { return unrepairable_.contains(key); });
   if (keys.empty()) return;
   const auto shard_of = [](const std::string& key) {
     return bodies::PieceKey::decode(key)->body.shard;
@@ -577,6 +579,7 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
     if (const auto body = shard::BodyName::of_row(key)) wanted_of[shard_of(key)].insert(*body);
   }
   std::multimap<std::pair<uint32_t, shard::BodyName>, std::string> owners;
+  std::set<uint32_t> searched;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);
   for (const auto& [shard, wanted] : wanted_of) {
     const auto group = groups_.find(GroupId(shard));
@@ -585,13 +588,17 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
     Result<shard::BodyOwners> found =
         services_.runtime.offload([&, &wanted = wanted] { return owners_of(*view, rows, wanted); });
     if (!found.ok()) continue;  // the next reader of this metadata reports the error
+    searched.insert(shard);
     for (auto& [body, owner] : *found)
       owners.emplace(std::pair(shard, body), std::move(owner));
   }
   std::set<std::string> logged;
   for (const std::string& key : keys) {
     const auto body = shard::BodyName::of_row(key);
-    if (!body) continue;
+    if (!body || !searched.contains(shard_of(key))) continue;
+    for (auto [known, end] = unrepairable_.equal_range(key); known != end; ++known)
+      logged.insert(known->second);
+    unrepairable_.erase(key);
     // There is none if no object owns the piece any more.
     for (auto [owner, end] = owners.equal_range({shard_of(key), *body}); owner != end; ++owner) {
       unrepairable_.emplace(key, owner->second);
@@ -615,6 +622,23 @@ std::vector<std::string> Repair::unrepairable() {
   for (const std::string& key : whole) {
     if (!damaged_file_of(key)) unrepairable_.erase(key);
   }
+  // A pack that has lost members since is named anew: they were deleted, or are in another pack.
+  std::vector<std::string> outdated;
+  std::map<std::string, std::pair<std::string, size_t>> uses;  // the row, and the names, by key
+  for (const auto& [key, owner] : unrepairable_) {
+    const bodies::BodyKey body = bodies::PieceKey::decode(key)->body;
+    const auto group = groups_.find(GroupId(body.shard));
+    if (body.generation != bodies::BodyKey::kChunks || group == groups_.end()) continue;
+    auto& [row, names] = uses[key];
+    if (names++ == 0) row = group->second->applier().keys().pack_use(body.index);
+  }
+  services_.runtime.offload([&] {
+    for (const auto& [key, use] : uses) {
+      const auto now = shard::read_value<shard::PackUse>(*view, use.first, "use of a pack");
+      if (now.ok() && *now && (*now)->members < use.second) outdated.push_back(key);
+    }
+  });
+  log_unrepairable(std::move(outdated));
   std::set<std::string> out;
   for (const auto& [key, owner] : unrepairable_)
     out.insert(owner);

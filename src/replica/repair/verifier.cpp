@@ -17,7 +17,7 @@ constexpr Duration kPause = 1s;
 constexpr Duration kRepairPatience = 60s;
 constexpr Duration kLeaderPatience = 10s;
 constexpr Duration kRestoreTimeout = 20s;
-constexpr size_t kMaxNamed = 100;
+constexpr size_t kMaxNamed = 2048;   // the objects of two packs
 constexpr size_t kMaxUnchecked = 4;  // shards, which mostly have one cause
 
 void add_names(const std::vector<std::string>& more, std::set<std::string>& names) {

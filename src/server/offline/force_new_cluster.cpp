@@ -42,6 +42,10 @@ void say_what_may_be_missing(const node::Survivor& found) {
       "at "
       "the end of its log. `drumlin admin verify` will name them\n",
       found.lacking_bodies);
+  if (found.has_used_packing) {
+    fmt::print("    Each of these may be a pack of up to {} small objects, also of old ones\n",
+               shard::PackLimits().max_bodies);
+  }
   if (!found.missing_drives.empty())
     fmt::print("  - what is on these data drives, which are not mounted: {}\n",
                list(found.missing_drives));

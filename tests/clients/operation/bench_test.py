@@ -237,6 +237,14 @@ class Bench(unittest.TestCase):
         self.assertGreater(many["refusals_per_second"], 0)
         self.assertEqual(get["share_of_best"], many["per_second"] / max(few["per_second"], many["per_second"]))
 
+    def test_packs_are_measured_on_and_off(self) -> None:
+        report = self.bench("packs", "--bytes", "16k", "--objects", "100", *BRIEFLY)["packs"]
+        size, = report["sizes"]
+        self.assertGreater(size["off"][0]["backlog_bytes"], 0)
+        self.assertGreater(size["put_ratio"], 0)
+        self.assertLessEqual(size["median_extra_bytes"], 128 << 10)
+        self.assertEqual([each["objects"] for each in report["memory"]], [100])
+
     def test_bad_options(self) -> None:
         for words, complaint in (("load --cells tls-2k", "no cell is named tls-2k"),
                                  ("load --op got", "--op has no got"), ("load --traffic sdk --bytes 1k", "no --op"),

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import unittest
 
 import botocore.exceptions
@@ -125,6 +126,38 @@ class Packing(WithPacks):
             self.assertIn(f"{self.BUCKET}/{key}", said.stdout + said.stderr)
             self.s3.delete_object(Bucket=self.BUCKET, Key=key)
         await_packing(self.world, packs=0)
+        self.done()
+
+    def unreadable(self) -> set[str]:
+        s3, keys = self.world.s3(retries=1), set()
+        for key, body in self.objects.items():
+            try:
+                self.assertEqual(s3.get_object(Bucket=self.BUCKET, Key=key)["Body"].read(), body)
+            except botocore.exceptions.ClientError:
+                keys.add(key)
+        return keys
+
+    def named_as_damaged(self) -> set[str]:
+        said = admin(self.world.nodes[0], "verify", "--deep", check=False).stdout
+        return set(re.findall(rf"{self.BUCKET}/(object-\d+)", said))
+
+    def test_a_damaged_pack_keeps_only_its_unreadable_objects(self) -> None:
+        self.start(World(1, QUICK | {"cluster.shards": "1"}))
+        self.put(*[100_000] * 30)
+        self.pack()
+        self.stop(*self.world.nodes)
+        pack, = self.files()
+        damaged = bytearray(pack.read_bytes())
+        damaged[1_550_000] ^= 1
+        pack.write_bytes(damaged)
+        self.start_again(*self.world.nodes)
+        lost = self.unreadable()
+        self.assertIn(len(lost), (1, 2))
+        wait_until("verify names only the unreadable objects", lambda: self.named_as_damaged() == lost)
+        for key in lost:
+            self.s3.put_object(Bucket=self.BUCKET, Key=key, Body=self.objects[key])
+        wait_until("the damaged pack is gone", lambda: not pack.exists())
+        self.assertEqual(self.named_as_damaged() | self.unreadable(), set())
         self.done()
 
     def test_requests_that_cannot_be_obeyed_are_refused(self) -> None:

@@ -87,11 +87,12 @@ TEST_F(LargeTest, BodiesAreNamedByTheirObjects) {
   ASSERT_EQ(r.run(complete("parts", done, {{1, second}})).code, Code::kOk);
   const std::set<BodyName> wanted = {
       {large, true}, {small, false}, {first, true}, {second, true}, {12345, true}};
-  EXPECT_EQ(owners_of(r.kv, r.shard.keys(), wanted).value(),
-            (std::map<BodyName, std::string>{{{large, true}, "b/film.mp4"},
-                                             {{small, false}, "b/dir/cat.jpg"},
-                                             {{first, true}, "b/new, an upload that has not ended"},
-                                             {{second, true}, "b/parts"}}));
+  EXPECT_EQ(
+      owners_of(r.kv, r.shard.keys(), wanted).value(),
+      (std::multimap<BodyName, std::string>{{{large, true}, "b/film.mp4"},
+                                            {{small, false}, "b/dir/cat.jpg"},
+                                            {{first, true}, "b/new, an upload that has not ended"},
+                                            {{second, true}, "b/parts"}}));
   EXPECT_EQ(BodyName::of_row(bodies::PieceKey{{0, 1, 5, 0}, 0}.encode()), (BodyName{5, false}));
   EXPECT_EQ(BodyName::of_row(bodies::PieceKey{{0, 0, 5, 0}, 0}.encode()), (BodyName{5, true}));
   EXPECT_EQ(BodyName::of_row(r.shard.keys().meta()), std::nullopt);

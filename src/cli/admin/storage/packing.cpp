@@ -63,6 +63,11 @@ int run_admin_packing(const Settings& settings, const std::string& mode, bool no
     if (now && !output.no_wait) return await_packs(runtime, settings);
     if (query.empty()) {
       print_packing_state(packing);
+      if (packing.enabled && packing.backlog_bodies > 0 && packing.problem.empty()) {
+        fmt::print(
+            "Bodies wait until their shard has enough for a pack, of the age "
+            "timers.coding_age_ms. `--now` packs them at once.\n");
+      }
     } else if (packing.enabled) {
       fmt::print("Bodies are packed in the background; `drumlin admin packing` shows how far.\n");
     }
