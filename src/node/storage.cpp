@@ -139,6 +139,8 @@ Status fit_sizes_to_reserve(Runtime& runtime, Config& config) {
   limit(config.wal_segment_bytes, kPartForALogFile);
   limit(config.kv_flush_wal_bytes, kPartForAReplay);
   limit(config.kv_write_buffer_bytes, kPartForAWriteBuffer);
+  // The usual amount would take half of a small system drive for good.
+  limit(config.wal_retain_bytes, 1);
   return {};
 }
 

@@ -35,7 +35,8 @@ class Photos(WithPhotos):
             wait_until(f"a byte costs at most {cost}", lambda: self.cost() <= cost)
         finally:
             files = self.files()
-            print(f"{len(self.sizes)} objects of {sum(self.sizes.values()) / 1e6:.0f} MB: a byte costs {self.cost():.3f}; "
+            print(f"{len(self.sizes)} objects of {sum(self.sizes.values()) / 1e6:.0f} MB: "
+                  f"a byte costs {self.cost():.3f}; "
                   f"{len(files)} files, {sum(map(is_fragment, files))} of them fragments; "
                   f"system drives have {[round(SYSTEM_MIB - free_mib(node.data)) for node in self.nodes]} MiB; "
                   f"{await_packing(self.world)['packs']} packs")

@@ -322,7 +322,7 @@ TEST(Wire, CommandsThatCannotBeAppliedAreRefusedBeforeTheLog) {
   EXPECT_TRUE(
       ProposeRequest::decode(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
   later = command();
-  later[1] = 99;
+  later[1] = 127;
   EXPECT_TRUE(
       ProposeRequest::decode(encode(ProposeRequest{7, later, 1s}).joined()).is(Code::kUnsupported));
 }
