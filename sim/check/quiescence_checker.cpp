@@ -45,7 +45,7 @@ constexpr std::array<std::string_view, 40> kStates = {
     "drumlin_coding_blocked",
     "drumlin_coding_degraded_bodies",
     "drumlin_coding_fragments_to_restore",
-    // Bodies wait until they fill a pack, and waste until it is worth a copy. PackChecker checks it.
+    // Bodies wait until they fill a pack, and waste until it is worth a copy: see PackChecker.
     "drumlin_packs",
     "drumlin_packs_live_bytes",
     "drumlin_packs_waste_bytes",

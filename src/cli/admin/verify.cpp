@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kLook = 200ms;
 constexpr uint64_t kLooksPerLine = 50;
-constexpr size_t kMostNamed = 2048;  // by a node, in each list of its report
+constexpr size_t kMaxNamedObjects = 2048;  // by a node, in each list of its report
 
 // A terminal shows one line that changes. A pipe or a file gets a new line now and then.
 void print_progress(const schema::Verification& report, bool running, uint64_t look) {
@@ -37,8 +37,8 @@ void print_progress(const schema::Verification& report, bool running, uint64_t l
 void print_objects(const schema::Strings& names) {
   for (const std::string& object : names)
     fmt::print("  {}\n", name_for_terminal(object));
-  if (names.size() == kMostNamed)
-    fmt::print("  (the list ends at {} objects: there may be more)\n", kMostNamed);
+  if (names.size() == kMaxNamedObjects)
+    fmt::print("  (the list ends at {} objects: there may be more)\n", kMaxNamedObjects);
 }
 
 void print_coded(const schema::Verification& report) {

@@ -9,7 +9,6 @@ namespace {
 constexpr Duration kPackerTick = 500ms;
 constexpr Duration kPressedPackerTick = 100ms;
 constexpr size_t kPackingWorkers = 4;
-constexpr uint64_t kPressedPackPart = 4;     // of PackLimits::min_bytes
 constexpr uint64_t kWaitingPartOfDrive = 8;  // that bodies may take while they wait for others
 // The space of packed bodies is free only after a flush and a compaction.
 constexpr Duration kRoomExpectedFor = 15s;
@@ -59,7 +58,8 @@ ShardPacker::Conditions Packer::conditions_of(GroupId id) const {
   } else if (is_pressed() || services_.runtime.buggify("packs.pressed")) {
     const uint64_t share =
         parts_.space.total_bytes() / kWaitingPartOfDrive / std::max<uint64_t>(waiting_shards_, 1);
-    out.pressed_bytes = std::min(share, services_.options.packs.min_bytes / kPressedPackPart);
+    // Only a small drive gets smaller packs, since those are copied again when they are merged.
+    out.pressed_bytes = std::min(share, services_.options.packs.min_bytes);
   }
   return out;
 }

@@ -168,7 +168,8 @@ TEST_F(PacksTest, TheOldestBodiesAreChosenUpToALimit) {
   const InlineId one = write("z", "first");
   const InlineId two = write("y", "other");
   const InlineId three = write("x", "third");
-  const auto choose = [&](const PackLimits& limits, uint64_t aged, std::set<InlineId> skipped) {
+  const auto choose = [&](const PackLimits& limits, uint64_t aged,
+                          const std::set<InlineId>& skipped) {
     std::vector<InlineId> out;
     for (const ChosenBodies chosen = *choose_waiting(r.kv, r.shard.keys(), limits, aged, skipped);
          const PackedBody& body : chosen.bodies)
