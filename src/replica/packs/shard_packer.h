@@ -38,7 +38,7 @@ class ShardPacker {
   // What the node knows beyond this shard.
   struct Conditions {
     LogIndex aged;  // the bodies and the waste of entries up to this one are old enough
-    // If the system drive fills, bodies of any age are packed once they have so many bytes.
+    // Set while the system drive fills: the bytes that suffice for a pack, whatever their age.
     std::optional<uint64_t> pressed_bytes;
     std::set<uint64_t> lost;  // large bodies that no node has intact
   };

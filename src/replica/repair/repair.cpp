@@ -599,7 +599,7 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
     for (auto [known, end] = unrepairable_.equal_range(key); known != end; ++known)
       logged.insert(known->second);
     unrepairable_.erase(key);
-    // There is none if no object owns the piece any more.
+    // A piece that no object owns any more gets no entry.
     for (auto [owner, end] = owners.equal_range({shard_of(key), *body}); owner != end; ++owner) {
       unrepairable_.emplace(key, owner->second);
       if (!logged.insert(owner->second).second) continue;

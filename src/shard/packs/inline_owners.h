@@ -27,7 +27,7 @@ Status each_inline_body(const kv::View& view, const Keys& keys,
 
 struct InlinePage {
   std::vector<OwnedInline> bodies;  // without the values of namespaces
-  std::string last;                 // `after` of the next page; empty: there is none
+  std::string last;                 // `after` of the next page; empty after the last page
 };
 // Reads up to `rows` owners. A body usually passes from one owner to a later one in this order:
 // prepared write, staged item, object, older version, held body.
