@@ -70,7 +70,7 @@ void add_packing(CLI::App& admin, Arguments& args, CapacityFlags& own) {
       ->check(CLI::IsMember({"on", "off"}))
       ->type_name("");
   CLI::Option* const now = packing.add_flag(
-      "--now", own.now, "pack objects of any age now, free the waste of packs, and wait for both");
+      "--now", own.now, "pack objects of any age now, rewrite wasteful packs, and wait for both");
   packing.add_flag("--no-wait", own.no_wait, "do not wait for that; --json implies this")
       ->needs(now);
 }
