@@ -1,4 +1,4 @@
-// What a byte costs, the state of erasure coding and of packs, and the drives of the node that answers.
+// What a byte costs, the state of erasure coding and of packs, and the answering node's drives.
 
 import { get, unless } from "../../api/http.js";
 import { h } from "../../lib/dom.js";
