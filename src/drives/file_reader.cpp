@@ -76,7 +76,11 @@ Result<Blob> FileReader::read(uint32_t chunk, uint64_t first, uint64_t count,
   const StoredChunk stored{
       content.offset_of(chunk), content.size_of(chunk),
       std::span(trailer_->piece_crcs).subspan(trailer_->first_piece_of(chunk))};
+  // The kernel takes the two ranges of a packed body that spans chunks for the start of a stream.
+  const bool is_whole = first == 0 && count >= stored.size;
+  file_->allow_read_ahead(is_whole && chunk == next_chunk_.get());
   DRUMLIN_ASSIGN(const Blob bytes, read_checked(*file_, stored, first, count, buffers, may_wait));
+  if (is_whole) next_chunk_.set(chunk + 1);
   return may_wait ? bytes : bytes.with_origin({file_, stored.offset + first});
 }
 

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "base/buffer_pool.h"
+#include "base/concurrency/guarded.h"
 #include "drives/body_file.h"
 #include "runtime/disk.h"
 
@@ -36,6 +37,8 @@ class FileReader {
  private:
   const std::shared_ptr<BlockingFile> file_;
   const std::optional<Trailer> trailer_;
+  // The chunk after the last one that was read whole. Only its read counts as sequential.
+  mutable Guarded<uint32_t> next_chunk_{UINT32_MAX};
 };
 
 // Bytes [first, first + count) of the chunk at `offset`, which has `size` bytes and these checksums

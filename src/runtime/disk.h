@@ -106,6 +106,8 @@ class BlockingFile : public FileCalls {
   virtual Status write_direct(uint64_t offset, std::string_view bytes) {
     return write_at(offset, bytes);
   }
+  // A hint: whether later reads may bring more into the page cache than they ask for, as at first.
+  virtual void allow_read_ahead(bool /*allowed*/) {}
 };
 class BlockingDisk : public DiskCalls<BlockingFile> {
  public:

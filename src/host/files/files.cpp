@@ -211,6 +211,11 @@ Status BlockingPosixFile::drop_cache() {
   return r == 0 ? Status() : error("drop the cache of", r);
 }
 
+void BlockingPosixFile::allow_read_ahead(bool allowed) {
+  if (reads_ahead_.exchange(allowed, std::memory_order_relaxed) != allowed)
+    (void)::posix_fadvise(fd_.get(), 0, 0, allowed ? POSIX_FADV_NORMAL : POSIX_FADV_RANDOM);
+}
+
 // Linux takes the descriptor before it creates the file, so such a failure has had no effect.
 Result<Fd> BlockingPosixDisk::open_at(std::string_view path, int flags) {
   constexpr Duration kPause = std::chrono::milliseconds(20);

@@ -29,6 +29,7 @@ class BlockingPosixFile final : public BlockingFile {
   Status preallocate(uint64_t size) override;
   Result<uint64_t> size() override;
   Status drop_cache() override;
+  void allow_read_ahead(bool allowed) override;
 
   bool read_cached(uint64_t offset, std::span<char> into) override;
   int descriptor() const { return fd_.get(); }
@@ -41,6 +42,7 @@ class BlockingPosixFile final : public BlockingFile {
   Fd fd_;
   std::string path_;
   std::atomic<int> write_back_error_ = 0;  // for sync() to report
+  std::atomic<bool> reads_ahead_ = true;
 };
 
 class BlockingPosixDisk final : public BlockingDisk {
