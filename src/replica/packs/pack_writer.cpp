@@ -15,21 +15,23 @@ namespace {
 
 constexpr size_t kMembersReadAtOnce = 32;
 
-// Reads the first bodies, until they fill a chunk. One that cannot be read is empty. A damaged
+// Moves bodies from the front of `rest` into `builder`, until it has a complete chunk. A damaged
 // piece is noted for its repair by the read itself.
-Result<std::vector<Blob>> read_first_bodies(const Services& services, const kv::View& view,
-                                            const shard::Keys& keys,
-                                            std::span<const shard::PackedBody> bodies) {
-  std::vector<Blob> out;
-  uint64_t bytes = 0;
-  for (const shard::PackedBody& body : bodies) {
+Status fill_chunk(const Services& services, const kv::View& view, const shard::Keys& keys,
+                  std::span<const shard::PackedBody>& rest, PackBuilder& builder,
+                  std::vector<shard::InlineId>& left_out) {
+  for (; !rest.empty() && !builder.has_chunks(); rest = rest.subspan(1)) {
+    const shard::PackedBody& body = rest.front();
     const bodies::BodyKey key{keys.shard(), keys.generation(), body.id.index, body.id.ordinal};
-    Result<Blob> read = services.bodies.read(key, 0, body.size, view);
+    const Result<Blob> read = services.bodies.read(key, 0, body.size, view);
     if (read.is(Code::kIo)) return read.status();
-    out.push_back(read.ok() && read->size() == body.size ? std::move(*read) : Blob());
-    if (bytes += body.size; bytes >= services.options.chunk_bytes) break;
+    if (read.ok() && read->size() == body.size) {
+      builder.add(body.id, read->view());
+    } else {
+      left_out.push_back(body.id);
+    }
   }
-  return out;
+  return {};
 }
 
 }  // namespace
@@ -41,15 +43,15 @@ PackWriter::PackWriter(Services& services, Group& group, PackTransport::Upload& 
       upload_(upload),
       options_(options),
       stop_(stop),
-      shard_(static_cast<uint32_t>(group.id().value())) {}
+      shard_(static_cast<uint32_t>(group.id().value())),
+      builder_(services.options.chunk_bytes) {}
 
 Instant PackWriter::deadline() const {
   return after(services_.runtime.clock(), services_.options.request_timeout);
 }
 
-Status PackWriter::store_chunk() {
+Status PackWriter::store_chunk(const Blob& bytes) {
   if (stop_.cancelled() || group_.core().role() != raft::Role::kLeader) return not_leader({});
-  const Blob bytes(std::exchange(chunk_, {}));
   shard::LargeBody& large = pack_.large;
   large.number = upload_.number();
   large.chunk_bytes = services_.options.chunk_bytes;
@@ -65,33 +67,26 @@ Status PackWriter::store_chunk() {
       deadline());
 }
 
-Status PackWriter::add(const shard::InlineId& id, const Blob& bytes) {
-  pack_.bodies.push_back({id, bytes.size(), bytes.crc32c()});
-  const size_t chunk_bytes = services_.options.chunk_bytes;
-  for (std::string_view rest = bytes.view(); !rest.empty();) {
-    const std::string_view part = rest.substr(0, chunk_bytes - chunk_.size());
-    chunk_.reserve(chunk_bytes);
-    chunk_ += part;
-    rest.remove_prefix(part.size());
-    if (chunk_.size() == chunk_bytes) DRUMLIN_TRY(store_chunk());
-  }
+Status PackWriter::store_chunks() {
+  for (const Blob& chunk : builder_.take_chunks())
+    DRUMLIN_TRY(store_chunk(chunk));
   return {};
 }
 
+Status PackWriter::add(const shard::InlineId& id, const Blob& bytes) {
+  builder_.add(id, bytes.view());
+  return store_chunks();
+}
+
+// The job also copies and sums the bytes, which would delay the reactor's requests.
 Result<std::vector<shard::InlineId>> PackWriter::add_waiting(
     const std::vector<shard::PackedBody>& bodies) {
   std::vector<shard::InlineId> left_out;
   for (std::span<const shard::PackedBody> rest = bodies; !rest.empty();) {
-    DRUMLIN_ASSIGN(const std::vector<Blob> read,
-                   read_state(services_, group_, [&](const auto& view, const auto& keys) {
-                     return read_first_bodies(services_, view, keys, rest);
-                   }));
-    for (const Blob& bytes : read) {
-      const shard::InlineId id = rest.front().id;
-      rest = rest.subspan(1);
-      if (bytes.empty()) left_out.push_back(id);
-      if (!bytes.empty()) DRUMLIN_TRY(add(id, bytes));
-    }
+    DRUMLIN_TRY(read_state(services_, group_, [&](const auto& view, const auto& keys) {
+      return fill_chunk(services_, view, keys, rest, builder_, left_out);
+    }));
+    DRUMLIN_TRY(store_chunks());
   }
   return left_out;
 }
@@ -150,7 +145,8 @@ Result<std::vector<shard::InlineId>> PackWriter::add_members_of(uint64_t pack) {
 }
 
 Result<shard::KeepPack> PackWriter::finish() {
-  if (!chunk_.empty()) DRUMLIN_TRY(store_chunk());
+  pack_.bodies = builder_.finish();
+  DRUMLIN_TRY(store_chunks());
   if (pack_.large.size > 0) DRUMLIN_TRY(upload_.finish(pack_.large, deadline()));
   return std::move(pack_);
 }

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "replica/group.h"
+#include "replica/packs/pack_builder.h"
 #include "replica/packs/pack_transport.h"
 #include "shard/packs/rows.h"
 
@@ -30,7 +30,8 @@ class PackWriter {
 
  private:
   Status add(const shard::InlineId& id, const Blob& bytes);
-  Status store_chunk();
+  Status store_chunks();
+  Status store_chunk(const Blob& bytes);
   Instant deadline() const;
 
   Services& services_;
@@ -40,7 +41,7 @@ class PackWriter {
   Cancellation& stop_;
   const uint32_t shard_;
   shard::KeepPack pack_;
-  std::string chunk_;  // that is not full yet
+  PackBuilder builder_;
 };
 
 }  // namespace drumlin::replica
