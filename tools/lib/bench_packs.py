@@ -11,6 +11,7 @@ import random
 import re
 import statistics
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
@@ -33,12 +34,12 @@ StartNode = Callable[[str, list[str]], AbstractContextManager[cluster.Cluster]]
 
 
 @contextlib.contextmanager
-def node_with_drive(harness: Harness, start: StartNode) -> Iterator[tuple[cluster.Cluster, pathlib.Path]]:
-    with harness.directory() as path:
-        drive = pathlib.Path(path, "drive")
-        drive.mkdir()
-        with start(path, [*SETTINGS, f"storage.drives={drive}"]) as world:
-            yield world, drive
+def node_with_drive(harness: Harness, start: StartNode,
+                    place: str | None = None) -> Iterator[tuple[cluster.Cluster, pathlib.Path]]:
+    """`place`: where the data drive is made; by default beside the system drive."""
+    with (harness.directory() as path, tempfile.TemporaryDirectory(prefix="drive-", dir=place or path) as drive,
+          start(path, [*SETTINGS, f"storage.drives={os.path.abspath(drive)}"]) as world):
+        yield world, pathlib.Path(drive)
 
 
 def packing(world: cluster.Cluster, *words: str) -> Cell:
@@ -94,7 +95,7 @@ def put_turn(harness: Harness, world: cluster.Cluster, cell: Cell, packs: bool) 
 
 
 def measure_size(harness: Harness, options: argparse.Namespace, start: StartNode, size: int) -> Cell:
-    with node_with_drive(harness, start) as (world, drive):
+    with node_with_drive(harness, start, options.drive) as (world, drive):
         turns: dict[bool, list[Cell]] = {True: [], False: []}
         for number in range(options.rounds):
             for packs in (number % 2 == 0, number % 2 == 1):
@@ -107,8 +108,12 @@ def measure_size(harness: Harness, options: argparse.Namespace, start: StartNode
         ratio = statistics.median(on["per_second"] / off["per_second"]
                                   for on, off in zip(turns[True], turns[False], strict=True))
         cold = cold_gets(world, drive, "bench-0-1")
-    harness.say(f"{size >> 10} KiB: PUTs keep {ratio:.2f} of their rate while packing. Beyond its size, a cold GET "
-                f"reads {cold['median_extra_bytes'] / 1024:.0f} KiB, at most {cold['most_extra_bytes'] / 1024:.0f}")
+    harness.say(f"{size >> 10} KiB: PUTs keep {ratio:.2f} of their rate while packing.")
+    if cold["most_extra_bytes"] < 0:
+        harness.say("Cold GETs are not measured: the data drive is in memory.")
+    else:
+        harness.say(f"Beyond its size, a cold GET reads {cold['median_extra_bytes'] / 1024:.0f} KiB, "
+                    f"at most {cold['most_extra_bytes'] / 1024:.0f}.")
     return {"bytes": size, "put_ratio": ratio, "on": turns[True], "off": turns[False], **cold}
 
 

@@ -104,7 +104,8 @@ def drumlin_on_drives(command: list[str], port: int, data: str, tls: bool, direc
         command = [*command, "--certs-dir", data]
     variables = {"DRUMLIN_AUTH_ACCESS_KEY": keys["access_key"], "DRUMLIN_AUTH_SECRET_KEY": keys["secret_key"]}
     command = [*command, "--quiet", "--port", str(port), os.path.join(data, f"drive{{1...{directories}}}")]
-    with serving(command, variables, data, lambda: len(listeners(port)) == directories
+    # The launcher has the port open too.
+    with serving(command, variables, data, lambda: len(listeners(port)) == directories + 1
                  and answers(port + 1, "/health/ready", certificate)):
         yield Peer(f"{cluster.HOST}:{port}", keys, listeners(port), tls)
 
