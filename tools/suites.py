@@ -326,7 +326,7 @@ PARTS = {
                       with_asan("asan-disk"), needs_clang=True),
     "clients": Part(600, "the other suites with real clients", suites("release", other_clients, "of clients")),
     "campaigns": Part(80, "property campaigns", suites("release", labelled("fuzz"), "a campaign")),
-    "swarm": Part(200, "400 simulated seeds, which must reach every rare branch",
+    "swarm": Part(400, "400 simulated seeds, which must reach every rare branch; all plans that once failed",
                   suites("release", labelled("swarm"), "a swarm")),
     "asan-raft": Part(620, "consensus and shards, with AddressSanitizer and UBSan",
                       with_asan("asan-raft"), needs_clang=True),

@@ -3,7 +3,9 @@
     tests/sim/scenarios_test.py DRUMLIN-SIM [SEEDS]
 """
 
+import concurrent.futures
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -14,17 +16,25 @@ SCENARIOS = ("kv", "files", "rot", "disks", "snapshots", "clocks", "ledger", "ap
              "drills", "sites", "standby", "remotes", "hosts", "races", "histories", "older-histories", "packs")
 
 
+def run_all(commands: list[list[str | pathlib.Path]]) -> list[subprocess.CompletedProcess[str]]:
+    """As many at a time as there are processors."""
+    with concurrent.futures.ThreadPoolExecutor(os.process_cpu_count()) as pool:
+        return list(pool.map(lambda words: subprocess.run(words, capture_output=True, text=True, check=False),
+                             commands))
+
+
 def main(binary, seeds):
     failed = 0
     folders = (pathlib.Path("scenarios", name) for name in ("pairs", "plans"))
-    for plan in sorted(plan for folder in folders for plan in folder.glob("*.plan")):
-        done = subprocess.run([binary, "replay", plan], stdout=subprocess.PIPE, text=True, check=False)
+    plans = sorted(plan for folder in folders for plan in folder.glob("*.plan"))
+    replays = run_all([[binary, "replay", plan] for plan in plans])
+    for plan, done in zip(plans, replays, strict=True):
         if done.returncode != 0:
             failed += 1
-            print(f"{plan}: {done.stdout}")
-    for name in SCENARIOS:
-        done = subprocess.run([binary, "swarm", "--scenario", f"scenarios/{name}.scenario", "--seeds", f"1..{seeds}"],
-                              capture_output=True, text=True, check=False)
+            print(f"{plan}: {done.stdout}{done.stderr}")
+    swarms = run_all([[binary, "swarm", "--scenario", f"scenarios/{name}.scenario", "--seeds", f"1..{seeds}",
+                       "--jobs", "1"] for name in SCENARIOS])
+    for name, done in zip(SCENARIOS, swarms, strict=True):
         # The progress lines on stderr would push the failures out of a shortened log.
         lines = done.stdout.splitlines()
         assert lines, done.stderr
