@@ -107,16 +107,11 @@ void FragmentChecker::check_synced(const ReplicaEvent& event) {
   if (event.what != ReplicaEvent::What::kApplied ||
       switches_.erase({event.group, event.index}) == 0)
     return;
-  const auto number = static_cast<uint32_t>(event.node.value());
-  node::Node* const node = cluster_.node(number);
-  if (node == nullptr || !cluster_.machine(number).running()) return;
-  const auto place = node->parts().data->wal->locate(event.group, event.index);
-  if (!place || cluster_.machine(number).disk().durable(place->file, place->offset, place->length))
-    return;
+  if (!would_lose_entry(cluster_, event.node, event.group, event.index)) return;
   verdict_.safety(
       "fragments",
       fmt::format("node {}, shard {}: applies the switch in entry {}, which a power cut would lose",
-                  number, event.group.value(), event.index.value()));
+                  event.node.value(), event.group.value(), event.index.value()));
 }
 
 // A state that was not durable shows itself when the node applies its entries again.

@@ -163,6 +163,10 @@ class NodeWatch : public replica::ReplicaObserver {
                     Duration silent_for) override {
     if (!detached_) replica_events_.publish_ignored({node_, body, of_draft, node, silent_for});
   }
+  void all_voters_confirmed(GroupId group, const shard::LargeBody& body,
+                            const raft::Membership& members) override {
+    if (!detached_) replica_events_.publish_confirmed({group, body, members});
+  }
   void state_relied_on(GroupId group, LogIndex index) override {
     if (detached_) return;
     publish(What::kReliedOn, group, {}, index);

@@ -17,6 +17,7 @@
 #include "raft/log.h"
 #include "raft/types.h"
 #include "replica/pins/messages.h"
+#include "shard/large/types.h"
 
 namespace drumlin::sim {
 
@@ -73,6 +74,13 @@ struct BodyUse {
   uint64_t body = 0;
 };
 
+// As ReplicaObserver::all_voters_confirmed().
+struct ConfirmedBody {
+  GroupId group;
+  const shard::LargeBody& body;
+  const raft::Membership& members;
+};
+
 class ReplicaEvents {
  public:
   using Listener = std::function<void(const ReplicaEvent&)>;
@@ -92,8 +100,14 @@ class ReplicaEvents {
   void publish_ignored(const IgnoredPins& ignored) const {
     if (pin_listener_) pin_listener_(ignored);
   }
+  using ReceiptListener = std::function<void(const ConfirmedBody&)>;
+  void listen_to_receipts(ReceiptListener listener) { receipt_listener_ = std::move(listener); }
+  void publish_confirmed(const ConfirmedBody& confirmed) const {
+    if (receipt_listener_) receipt_listener_(confirmed);
+  }
 
  private:
+  ReceiptListener receipt_listener_;
   PinListener pin_listener_;
   std::vector<Listener> listeners_;
   std::vector<BodyListener> body_listeners_;

@@ -4,6 +4,7 @@
 
 #include "base/hash/digest.h"
 #include "base/text/text.h"
+#include "node/parts.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
 #include "shard/large/codec.h"
@@ -158,6 +159,14 @@ bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
     if (read_intact(machine, id, bodies.content_of(id).value())) ++intact;
   }
   return intact == set.scheme.data;
+}
+
+bool would_lose_entry(Cluster& cluster, NodeId node, GroupId group, LogIndex index) {
+  const auto number = static_cast<uint32_t>(node.value());
+  if (cluster.node(number) == nullptr || !cluster.running(number)) return false;
+  const auto place = cluster.node(number)->parts().data->wal->locate(group, index);
+  return place &&
+         !cluster.machine(number).disk().durable(place->file, place->offset, place->length);
 }
 
 }  // namespace drumlin::sim

@@ -61,5 +61,7 @@ std::optional<std::string> read_intact(const Machine& machine, const drives::Fil
 // Whether the holders of a coded body have enough intact fragments to decode it.
 bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
                           const shard::LargeBody& body);
+// Whether the node runs, and a power cut would take this entry from its log.
+bool would_lose_entry(Cluster& cluster, NodeId node, GroupId group, LogIndex index);
 
 }  // namespace drumlin::sim

@@ -9,6 +9,7 @@
 #include "backup/header.h"
 #include "backup/save.h"
 #include "shard/large/body_owners.h"
+#include "sim/plan/draw_packs.h"
 #include "sim/workload/ledger/memory_medium.h"
 
 namespace drumlin::sim {
@@ -47,6 +48,10 @@ void LossDrill::store(DrillClient& client) {
     objects_[name] = client.random_bytes(plan_.inline_bytes + more);
     client.put(name, objects_[name]);
   }
+  if (plan_.pack_drill == 0 || !suits_pack_drill(plan_) || !cluster_.serves_all_features()) return;
+  packed_.store(client, /*packs=*/2);
+  packed_.pack(client);
+  objects_.insert_range(packed_.objects());
 }
 
 // No node or drive is away, so the run must not fail. `lost`: the objects that it must name.
@@ -74,7 +79,21 @@ void LossDrill::end_backups(DrillClient& client) {
 }
 
 // Of a coded body it leaves one fragment too few.
-void LossDrill::delete_files(uint32_t shard, Rng& rng) {
+void LossDrill::lose_body(const ShardFiles& files, const shard::LargeBody& body, Rng& rng) {
+  oracle_.accept_loss(files.bodies().shard, body.number);
+  std::vector<PlacedFile> own;
+  for (const auto& [number, file] : files.files()) {
+    if (number != body.number) continue;
+    file.id.attempt == body.coding.attempt ? own.push_back(file) : oracle_.delete_file(file);
+  }
+  rng.shuffle(own);
+  for (const PlacedFile& file : own) {
+    if (!files.suffice_for(body, [](const PlacedFile&) { return true; })) break;
+    oracle_.delete_file(file);
+  }
+}
+
+void LossDrill::lose_large_objects(uint32_t shard, Rng& rng) {
   const ShardFiles files = oracle_.files_of(shard).value();
   std::set<shard::BodyName> bodies;
   for (const auto& [number, body] : files.bodies().live)
@@ -83,7 +102,10 @@ void LossDrill::delete_files(uint32_t shard, Rng& rng) {
   const std::string prefix = keys.all();
   const auto owners = shard::owners_of(*cluster_.newest_rows(GroupId(shard), prefix), keys, bodies);
   for (const auto& [name, owner] : owners.value()) {
-    if (!objects_.contains(owner) || lost_.size() == plan_.lost_objects) continue;
+    if (!objects_.contains(owner) || packed_.objects().contains(owner) ||
+        lost_.size() == plan_.lost_objects) {
+      continue;
+    }
     const shard::LargeBody& body = files.bodies().live.at(name.index);
     const auto is_its_copy = [&](const auto& each) {
       return each.first == body.number && each.second.id.is_copy();
@@ -94,17 +116,23 @@ void LossDrill::delete_files(uint32_t shard, Rng& rng) {
       continue;
     }
     lost_[owner] = {shard, body};
-    oracle_.accept_loss(shard, body.number);
-    std::vector<PlacedFile> own;
-    for (const auto& [number, file] : files.files()) {
-      if (number != body.number) continue;
-      file.id.attempt == body.coding.attempt ? own.push_back(file) : oracle_.delete_file(file);
-    }
-    rng.shuffle(own);
-    for (const PlacedFile& file : own) {
-      if (!files.suffice_for(body, [](const PlacedFile&) { return true; })) break;
-      oracle_.delete_file(file);
-    }
+    lose_body(files, body, rng);
+  }
+}
+
+// One that has only objects of this drill, as the others could not all be deleted afterwards.
+void LossDrill::lose_pack(DrillClient& client) {
+  if (packed_.objects().empty()) return;
+  const auto is_own = [this](const std::string& name) { return packed_.objects().contains(name); };
+  for (const auto& [pack, names] : packed_.members(client)) {
+    if (!std::ranges::all_of(names, is_own)) continue;
+    world_.chaos().reached("sim.pack_lost");
+    const ShardFiles files = oracle_.files_of(packed_.shard()).value();
+    const shard::LargeBody& body = files.bodies().live.at(pack);
+    for (const std::string& name : names)
+      lost_[name] = {packed_.shard(), body};
+    lose_body(files, body, client.api.rng);
+    return;
   }
 }
 
@@ -127,8 +155,11 @@ std::set<std::string> LossDrill::read_all(DrillClient& client, bool loss_is_know
       steps_.require(answer.body == value, "lost, but " + said);
     } else if (lost->second.body.coded() && (answer.status != 0 || loss_is_known)) {
       // Before that the download may break off.
-      steps_.require(
-          took < kQuickRefusal && answer.body.find("too few fragments") != std::string::npos, said);
+      // A pack is read by the shard's leader, and another node learns only that it is damaged.
+      const bool names_cause =
+          answer.body.contains("too few fragments") ||
+          (packed_.objects().contains(name) && answer.body.contains("there is no other copy"));
+      steps_.require(took < kQuickRefusal && names_cause, said);
     }
   }
   return refused;
@@ -159,17 +190,22 @@ std::set<std::string> LossDrill::still_lost() const {
   std::set<std::string> out;
   for (const auto& [name, lost] : lost_) {
     const ShardFiles files = oracle_.files_of(lost.shard).value();
-    if (!files.suffice_for(lost.body, [](const PlacedFile&) { return true; })) out.insert(name);
+    // A pack is released when its members have been copied from such files.
+    if (files.bodies().live.contains(lost.body.number) &&
+        !files.suffice_for(lost.body, [](const PlacedFile&) { return true; })) {
+      out.insert(name);
+    }
   }
   return out;
 }
 
 void LossDrill::lose(DrillClient& client) {
   for (uint32_t shard = 0; shard < plan_.shards; ++shard)
-    delete_files(shard, client.api.rng);
+    lose_large_objects(shard, client.api.rng);
   if (lost_.empty() && !plan_.has_copies_in_files()) return;
   steps_.require(lost_.size() == plan_.lost_objects || !plan_.has_copies_in_files(),
                  "the objects are not stored as large bodies");
+  lose_pack(client);
   world_.counters().both("lost_objects");
   // Reads tell the nodes of the loss, so a verification must also find it alone.
   const bool reads_first = client.api.rng.chance(1, 2);

@@ -1,5 +1,6 @@
 // LossDrill: a last step of a plan with `lost_objects`. A client stores large objects, and then
-// more files of some of them are deleted than any store could survive. Violations ("loss"):
+// more files of some of them are deleted than any store could survive. With `pack_drill` the
+// same happens to a pack. Violations ("loss"):
 //
 //   - a lost object has other bytes, or a coded one refused late or with no cause;
 //   - another object cannot be read;
@@ -15,6 +16,7 @@
 
 #include "sim/oracle/drill_client.h"
 #include "sim/oracle/oracle.h"
+#include "sim/oracle/packs/packed_objects.h"
 
 namespace drumlin::sim {
 
@@ -36,7 +38,9 @@ class LossDrill {
 
   void store(DrillClient& client);
   void lose(DrillClient& client);
-  void delete_files(uint32_t shard, Rng& rng);
+  void lose_body(const ShardFiles& files, const shard::LargeBody& body, Rng& rng);
+  void lose_large_objects(uint32_t shard, Rng& rng);
+  void lose_pack(DrillClient& client);
   std::set<std::string> read_all(DrillClient& client, bool loss_is_known);
   std::set<std::string> verify_all(DrillClient& client);
   std::set<std::string> still_lost() const;
@@ -48,6 +52,7 @@ class LossDrill {
   Cluster& cluster_;
   Oracle& oracle_;
   DrillSteps steps_{world_, cluster_, "loss"};
+  PackedObjects packed_{plan_, cluster_, steps_, "drill"};
   std::map<std::string, std::string> objects_;  // by "bucket/key"
   std::map<std::string, LostBody> lost_;        // the same
   std::map<std::string, std::string> backup_;   // its files

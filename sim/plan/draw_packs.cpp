@@ -77,6 +77,15 @@ void draw_packs(Rng rng, const Scenario& scenario, Plan& plan, Plan& shared) {
   drawer.draw_commands();
   drawer.draw_aim();
   if (wants(scenario, "hold")) drawer.draw_hold(shared);
+  Rng drill = rng.stream("drill");
+  if (&plan == &shared && suits_pack_drill(plan) && (plan.lost_objects != 0 || drill.chance(2, 3)))
+    plan.pack_drill = drill.chance(1, 3) ? 2 : 1;
+}
+
+bool suits_pack_drill(const Plan& plan) {
+  return plan.has(FaultKind::kPacking) && plan.has_copies_in_files() &&
+         plan.pack_from_bytes <= plan.inline_bytes && !plan.has_site_clients() &&
+         plan.history.empty() && plan.buckets_per_user + plan.dead_drives + plan.survivor == 0;
 }
 
 }  // namespace drumlin::sim

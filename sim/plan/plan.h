@@ -400,6 +400,9 @@ struct Plan {
   uint32_t coding_kib = 0;          // per second; 0: no limit
   uint32_t pack_from_bytes = 8192;  // smaller bodies are not packed
   uint32_t pack_bodies = 1024;      // of a full pack; bodies wait until they have 8 KiB for each
+  // At the very end of a plan that packs (sim/oracle/packs/pack_drill.h), a client has objects
+  // packed and reads them. 2: the system drives are full meanwhile. `lost_objects` then has a pack.
+  uint32_t pack_drill = 0;
   std::vector<Op> ops;
   std::vector<Fault> faults;
   std::vector<Aim> aims;

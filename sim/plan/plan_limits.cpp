@@ -6,6 +6,7 @@
 #include <array>
 
 #include "sim/plan/draw_history.h"
+#include "sim/plan/draw_packs.h"
 #include "sim/plan/draw_sites.h"
 
 namespace drumlin::sim {
@@ -178,6 +179,11 @@ Status check_limits(const Plan& plan) {
   };
   if (plan.oracle == 0 && plan.lost_objects + plan.lost_disks + plan.old_disk != 0)
     return refuse("lost_objects, lost_disks and old_disk need \"oracle 1\"");
+  if (plan.pack_drill != 0 && !suits_pack_drill(plan)) {
+    return refuse(
+        "pack_drill needs a packing fault, \"kv segment\" without compression, and a plan without "
+        "sites, a history, buckets_per_user, dead_drives or a survivor");
+  }
   if (!plan.history.empty() && !suits_history(plan))
     return refuse("a history needs an unchanged cluster with sound disks, and no data drives");
   const bool numbers =
@@ -209,7 +215,7 @@ Status check_limits(const Plan& plan) {
       plan.old_nodes < (1u << plan.nodes) && plan.joiners < plan.nodes && plan.peer_tls <= 1 &&
       plan.drives <= kMaxDrives && (plan.drives == 0 || plan.kv != KvEngine::kMemory) &&
       plan.coding_age_ms >= 1 && plan.fragment_check_ms >= 1 && plan.pack_from_bytes >= 1 &&
-      plan.pack_bodies >= 1 && plan.pack_bodies <= 1024 &&
+      plan.pack_bodies >= 1 && plan.pack_bodies <= 1024 && plan.pack_drill <= 2 &&
       (plan.buckets_per_user == 0 || plan.buckets_per_user >= plan.own_buckets());
   for (uint32_t node = 1; node <= plan.nodes && numbers && plan.has_hosts(); ++node) {
     if (plan.setup_of(node).host == 0)

@@ -235,7 +235,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 86> kPlanNumbers = {
+constexpr std::array<PlanNumber, 87> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -311,6 +311,7 @@ constexpr std::array<PlanNumber, 86> kPlanNumbers = {
      {"coding_kib", &Plan::coding_kib},
      {"pack_from_bytes", &Plan::pack_from_bytes},
      {"pack_bodies", &Plan::pack_bodies},
+     {"pack_drill", &Plan::pack_drill},
      {"cut_ms", &Plan::cut_ms},
      {"feed_bytes", &Plan::feed_bytes},
      {"link_ms", &Plan::link_ms},

@@ -18,6 +18,7 @@
 #include "sim/faults/uneven/space_drill.h"
 #include "sim/oracle/checkup.h"
 #include "sim/oracle/history/history.h"
+#include "sim/oracle/packs/pack_drill.h"
 #include "sim/oracle/survivor_drill.h"
 #include "sim/plan/draw_drill.h"
 #include "sim/plan/old_schedules.h"
@@ -189,6 +190,8 @@ class OneRun {
       if (!verdict_.violated())
         run_checkup(*world_, site->plan(), site->cluster(), site->present());
     }
+    if (!verdict_.violated() && first_.is_complete() && run_pack_drill(*world_, plan_, cluster_))
+      converge();
     if (plan_.final_repair != 0 && !verdict_.violated()) {
       Supervision& supervision = first_.supervise();
       supervision.take_over(nodes());

@@ -26,6 +26,8 @@ struct Device {
   bool destroyed = false;       // it is broken or gone, and no repair brings its content back
   uint64_t removals = 0;        // whatever was opened before the last one fails
   Instant stalled_until{};      // no job ends before
+  // If not 0, the device is slow and cold: each job takes so long, and no page of it is cached.
+  Duration job_time{};
   // The device is locked while this exists, and the process of that boot runs.
   std::weak_ptr<const void> lock;
   uint64_t locked_in_boot = 0;

@@ -28,6 +28,7 @@ struct Target {
   bool is_gone() const {
     return device != nullptr && (device->broken || device->removals != removals);
   }
+  bool is_cold() const { return device != nullptr && device->job_time != Duration(0); }
 };
 
 // The end of every call, in both interfaces: fault, effect, trace, and an armed death at the k-th
@@ -123,6 +124,7 @@ class SimFile final : public Face::FileFace {
   bool read_cached(uint64_t offset, std::span<char> into) override {
     Process& process = target_.process;
     if (process.dead() || target_.is_gone() || process.buggify("disk.not_cached")) return false;
+    if (target_.is_cold()) return false;
     return inode_->file.read(offset, into) == into.size();
   }
   Status write_at(uint64_t offset, std::string_view bytes) override {
@@ -264,6 +266,11 @@ class DataDrive final : public Drive {
   // A stall holds every other job before its effect, and all of them after it.
   void run(std::function<void()> job) override {
     if (++jobs_ % 2 == 0) wait_for_device();
+    if (device_ != nullptr && device_->job_time != Duration(0)) {
+      process_.require_alive();
+      World& world = process_.world();
+      (void)Parked(world, process_.host()).wait(world.now() + device_->job_time);
+    }
     process_.offload(std::move(job));
     wait_for_device();
   }

@@ -14,6 +14,10 @@
 #include "raft/types.h"
 #include "shard/time/log_time.h"
 
+namespace drumlin::shard {
+struct LargeBody;
+}  // namespace drumlin::shard
+
 namespace drumlin::replica {
 
 struct PinnedBody;
@@ -83,6 +87,9 @@ class ReplicaObserver {
   // Files or entries of the log are about to be removed on the word of the state after `index`, so
   // a restart must not begin with an earlier state.
   virtual void state_relied_on(GroupId /*group*/, LogIndex /*index*/) {}
+  // The node, as the leader, takes it for proven that every voter of `members` has the body durably.
+  virtual void all_voters_confirmed(GroupId /*group*/, const shard::LargeBody& /*body*/,
+                                    const raft::Membership& /*members*/) {}
   // A damaged value was found in the node's kv.
   virtual void value_damaged() = 0;
   // The leader of `term` takes the state after `index` for recent enough for a read that it was

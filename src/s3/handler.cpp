@@ -592,7 +592,7 @@ void S3Handler::answer(http::Exchange& exchange, const http::RequestHead& asked,
     if (first.ok()) {
       outcome->first = std::move(*first);
     } else {
-      outcome = large_body_error(first.status());
+      outcome = stored_body_error(first.status());
     }
   }
   if (!outcome.ok()) {

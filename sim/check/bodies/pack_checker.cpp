@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
-#include "node/parts.h"
 #include "shard/packs/rows.h"
 #include "shard/read_value.h"
 
@@ -16,6 +15,8 @@ PackChecker::PackChecker(const Plan& plan, Cluster& cluster, AppliedCommands& co
   if (!plan.has(FaultKind::kPacking)) return;
   commands.listen([this](const AppliedCommands::Entry& entry) { applied(entry); });
   cluster.replica_events().listen([this](const ReplicaEvent& event) { check_synced(event); });
+  cluster.replica_events().listen_to_receipts(
+      [this](const ConfirmedBody& confirmed) { check_voters(confirmed); });
   cluster.add_condition([this](Cluster::Nodes set) {
     std::string why;
     for (uint32_t shard = 0; shard < cluster_.shards() && why.empty(); ++shard)
@@ -66,21 +67,42 @@ void PackChecker::applied(const AppliedCommands::Entry& entry) {
                 has_pack ? check_copies(entry.group, *keep) : std::nullopt);
 }
 
+std::optional<std::string> PackChecker::copy_on(uint32_t node, const drives::FileId& id,
+                                                const shard::LargeBody& pack) {
+  return read_intact(cluster_.machine(node), id, {pack.size, pack.chunk_bytes, pack.crcs});
+}
+
+bool PackChecker::is_excused(uint32_t node, const drives::FileId& id) const {
+  return cluster_.may_have_lost(node, id.path()) ||
+         cluster_.may_have_lost(node, std::string(drives::kLabelFile));
+}
+
+void PackChecker::check_voters(const ConfirmedBody& confirmed) {
+  const drives::FileId id{static_cast<uint32_t>(confirmed.group.value()), confirmed.body.number};
+  for (const NodeId voter : confirmed.members.all()) {
+    const auto node = static_cast<uint32_t>(voter.value());
+    if (!confirmed.members.votes(voter) || is_excused(node, id) ||
+        copy_on(node, id, confirmed.body))
+      continue;
+    fail(confirmed.group,
+         fmt::format("pack {} is about to be kept, and voter {} has no durable copy", id.path(),
+                     node));
+  }
+}
+
 std::optional<std::string> PackChecker::check_copies(GroupId group, const shard::KeepPack& keep) {
   const shard::LargeBody& pack = keep.large;
   const drives::FileId id{static_cast<uint32_t>(group.value()), pack.number};
   std::optional<std::string> bytes;
   size_t holders = 0;
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
-    auto own = read_intact(cluster_.machine(node), id, {pack.size, pack.chunk_bytes, pack.crcs});
-    const bool is_excused = cluster_.may_have_lost(node, id.path()) ||
-                            cluster_.may_have_lost(node, std::string(drives::kLabelFile));
-    holders += own || is_excused ? 1 : 0;
+    auto own = copy_on(node, id, pack);
+    holders += own || is_excused(node, id) ? 1 : 0;
     if (own) bytes = std::move(own);
   }
   // The members may have changed since the proposal, and new voters fetch what they lack.
   const size_t voters = std::min(fewest_voters(group), voters_at_draft_[{group, pack.number}]);
-  const bool may_be_short = plan_.may_be_full() || plan_.fill_kib != 0;
+  const bool may_be_short = plan_.may_be_full() || plan_.fill_kib != 0 || plan_.pack_drill == 2;
   const size_t needed = may_be_short && keep.sources.empty() ? raft::majority_of(voters) : voters;
   if (holders < needed) {
     fail(group, fmt::format("pack {} is kept with {} durable copies, for {} voters", id.path(),
@@ -108,17 +130,13 @@ void PackChecker::check_members(GroupId group, uint64_t pack,
 
 void PackChecker::check_synced(const ReplicaEvent& event) {
   if (event.what != ReplicaEvent::What::kApplied ||
-      to_be_synced_.erase({event.group, event.index}) == 0)
+      to_be_synced_.erase({event.group, event.index}) == 0 ||
+      !would_lose_entry(cluster_, event.node, event.group, event.index)) {
     return;
-  const auto number = static_cast<uint32_t>(event.node.value());
-  node::Node* const node = cluster_.node(number);
-  if (node == nullptr || !cluster_.machine(number).running()) return;
-  const auto place = node->parts().data->wal->locate(event.group, event.index);
-  if (!place || cluster_.machine(number).disk().durable(place->file, place->offset, place->length))
-    return;
+  }
   fail(event.group,
-       fmt::format("node {} applies the pack of entry {}, which a power cut would lose", number,
-                   event.index.value()));
+       fmt::format("node {} applies the pack of entry {}, which a power cut would lose",
+                   event.node.value(), event.index.value()));
 }
 
 // The bounds are computed here once more, so that a mistake in the product's is noticed.

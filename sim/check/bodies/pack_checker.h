@@ -3,6 +3,7 @@
 //
 //   - a voter has no intact and durable file of the pack. A majority suffices only for new packs,
 //     and in plans that fill disks;
+//   - the leader has taken the receipts of other nodes for those of its present voters;
 //   - a member's bytes in that file are not those that its entry has brought;
 //   - the rows contradict each other or the objects (shard::check_packs());
 //   - the replica applies the entry before its log is synced, under any storage.sync.
@@ -34,6 +35,10 @@ class PackChecker {
   void applied(const AppliedCommands::Entry& entry);
   size_t fewest_voters(GroupId group) const;
   void note_written(const AppliedCommands::Entry& entry);
+  std::optional<std::string> copy_on(uint32_t node, const drives::FileId& id,
+                                     const shard::LargeBody& pack);
+  bool is_excused(uint32_t node, const drives::FileId& id) const;
+  void check_voters(const ConfirmedBody& confirmed);
   // Returns the pack's bytes, if any node has them.
   std::optional<std::string> check_copies(GroupId group, const shard::KeepPack& keep);
   void check_members(GroupId group, uint64_t pack, const std::optional<std::string>& bytes);

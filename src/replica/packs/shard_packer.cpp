@@ -128,7 +128,10 @@ Status ShardPacker::work(const Conditions& conditions) {
         shard::HurryPacks{policy().hurries, policy().rewrites, policy().waste_percent});
   }
   // The rows of a scan take space, so a full drive is relieved by turns.
-  if (must_scan() && !parts_.health.lacks_room_for_small_bodies(group_)) return scan();
+  if (must_scan() && !parts_.health.lacks_room_for_small_bodies(group_) &&
+      !services_.runtime.buggify("packs.pack_before_scan")) {
+    return scan();
+  }
   std::vector<uint64_t> sources;
   if (may_have_sources(conditions)) {
     DRUMLIN_ASSIGN(shard::ChosenSources chosen, look_for_sources(conditions));

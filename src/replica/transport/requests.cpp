@@ -58,6 +58,8 @@ Status Requests::admit_command(const Group& group, std::string_view command, Ins
       return {here.is(Code::kNoSpace) ? Code::kNoSpace : Code::kUnavailable, here.message()};
     const auto needed = receipts_needed(command, health_.lacks_room_for_small_bodies(group));
     DRUMLIN_TRY(receipts_.await(group, body, needed, deadline));
+    if (needed == Receipts::Needed::kAllVoters && services_.watch != nullptr)
+      services_.watch->all_voters_confirmed(group.id(), body, group.core().members());
   }
   return {};
 }

@@ -31,7 +31,7 @@ struct Calls {
 
 }  // namespace
 
-Error large_body_error(const Status& status) {
+Error stored_body_error(const Status& status) {
   if (status.is(Code::kNotFound)) return from_store(Status(Code::kUnavailable, status.message()));
   if (status.is(Code::kCorrupt) && !status.is(Reason::kTooFewFragments)) {
     Error error(ErrorCode::kInternalError,
@@ -131,7 +131,7 @@ store::Draft DraftWriter::draft() const {
 }
 
 Check DraftWriter::failed() const {
-  return large_body_error(pipe_->status);
+  return stored_body_error(pipe_->status);
 }
 
 Check DraftWriter::add(Blob chunk) {

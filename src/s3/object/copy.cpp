@@ -106,6 +106,7 @@ Outcome<Source> open(Context& context, const Request& request, const Target& tar
     auto got = context.store.ask(
         store::GetObject{target.bucket, target.key, /*with_body=*/true, {}, room, version, key},
         call);
+    if (got.is(Code::kCorrupt)) return stored_body_error(got.status());
     if (!got.ok()) return bucket_error(got.status(), target.bucket);
     if (!got->found) return no_source(target, *got);
     DRUMLIN_S3_TRY(check_key(*got, key));
@@ -189,7 +190,7 @@ Check pour(Context& context, const Source& source, const Span& span, DraftWriter
   const auto stream = read_large(context, source.got, span.first, span.count);
   for (uint64_t left = span.count; left > 0;) {
     const auto piece = stream->next();
-    if (!piece.ok()) return large_body_error(piece.status());
+    if (!piece.ok()) return stored_body_error(piece.status());
     left -= piece->size();
     DRUMLIN_S3_TRY(copier.add(*piece));
   }

@@ -193,6 +193,7 @@ Outcome<Fetched> fetch(Context& context, const Request& request, const Asked& wa
     auto got = context.ask(store::GetObject{request.target.bucket, request.target.key, true,
                                             range.value_or(ByteRange()), room, wanted.version,
                                             wanted.customer_key});
+    if (got.is(Code::kCorrupt)) return stored_body_error(got.status());
     if (!got.ok()) return bucket_error(got.status(), request.target.bucket);
     memory.shrink(got->body.size());
     DRUMLIN_S3_TRY(check_key(*got, wanted.customer_key));

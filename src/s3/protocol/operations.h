@@ -134,8 +134,8 @@ void add_policy_warnings(const shard::BucketRecord& bucket, http::Headers& heade
 Outcome<std::string> read_bucket_policy(const Context& context, const Request& request,
                                         std::string_view document);
 
-// Of the bytes of a large body: kNotFound says that it is gone, and another try finds another one.
-Error large_body_error(const Status& status);
+// Of the bytes of a body. kNotFound says that a large one is gone, so another try finds another.
+Error stored_body_error(const Status& status);
 
 // From the store, for an operation on an existing bucket: kNotFound names it.
 Error bucket_error(const Status& status, std::string_view bucket);
