@@ -85,7 +85,8 @@ void draw_packs(Rng rng, const Scenario& scenario, Plan& plan, Plan& shared) {
 bool suits_pack_drill(const Plan& plan) {
   return plan.has(FaultKind::kPacking) && plan.has_copies_in_files() &&
          plan.pack_from_bytes <= plan.inline_bytes && !plan.has_site_clients() &&
-         plan.history.empty() && plan.buckets_per_user + plan.dead_drives + plan.survivor == 0;
+         plan.history.empty() &&
+         plan.older_levels + plan.buckets_per_user + plan.dead_drives + plan.survivor == 0;
 }
 
 }  // namespace drumlin::sim

@@ -182,7 +182,7 @@ Status check_limits(const Plan& plan) {
   if (plan.pack_drill != 0 && !suits_pack_drill(plan)) {
     return refuse(
         "pack_drill needs a packing fault, \"kv segment\" without compression, and a plan without "
-        "sites, a history, buckets_per_user, dead_drives or a survivor");
+        "sites, a history, older_levels, buckets_per_user, dead_drives or a survivor");
   }
   if (!plan.history.empty() && !suits_history(plan))
     return refuse("a history needs an unchanged cluster with sound disks, and no data drives");

@@ -5,6 +5,7 @@
 namespace drumlin::sim {
 
 uint32_t ChaosTable::odds(std::string_view point) {
+  if (point == forced_.first) return forced_.second;
   if (percent_ == 0) return 0;
   auto it = points_.find(point);
   if (it == points_.end()) {

@@ -28,6 +28,10 @@ class ChaosTable {
   // Sets the percentage of active points; initially 0.
   void set_percent(uint32_t percent) { percent_ = percent; }
   uint32_t percent() const { return percent_; }
+  // Until the next call, this point takes effect in `odds` of 1024 calls, whatever the percentage.
+  void force(std::string_view point = {}, uint32_t odds = 0) {
+    forced_ = {std::string(point), odds};
+  }
   // How many of 1024 calls take effect; 0: none. Called once for each call.
   uint32_t odds(std::string_view point);
 
@@ -57,6 +61,7 @@ class ChaosTable {
   };
   Rng root_;
   uint32_t percent_ = 0;
+  std::pair<std::string, uint32_t> forced_;
   std::map<std::string, Point, std::less<>> points_;
   std::map<std::string, uint64_t, std::less<>> probes_;
   std::vector<Listener> listeners_;

@@ -3,6 +3,7 @@
 
 import gzip
 import io
+import os
 import re
 import shutil
 import ssl
@@ -98,6 +99,29 @@ class Debian(unittest.TestCase):
         service = self.start()
         machine.read_objects(self, self.s3())
         self.assertEqual(service.stop(), 0)
+
+    def test_service_on_four_drives(self) -> None:
+        """As DRIVES says. The second start has lost a drive."""
+        self.dpkg("--install", "/drumlin.deb")
+        self.use_free_ports()
+        config = self.debian.at(CONFIG)
+        config.write_text(config.read_text(encoding="utf-8").replace(
+            f'data = "{DATA}"', 'directories = ["/mnt/drumlin/{1...4}"]'), encoding="utf-8")
+        drives = [self.debian.at(f"/mnt/drumlin/{number}") for number in range(1, 5)]
+        for drive in drives:
+            drive.mkdir(parents=True)
+            os.chown(drive, *self.debian.account("drumlin"))
+        service = self.start()
+        machine.write_objects(self.s3())
+        self.assertEqual(service.stop(), 0)
+        self.assertEqual(list(self.debian.at(DATA).iterdir()), [])
+
+        config.write_text(config.read_text(encoding="utf-8") + "[cluster]\nmay_found = false\n", encoding="utf-8")
+        shutil.rmtree(drives[0] / ".drumlin")
+        service = self.start()
+        machine.read_objects(self, self.s3())
+        self.assertEqual(service.stop(), 0)
+        self.assertEqual(list(drives[0].iterdir()), [])
 
     def test_purge_without_data_leaves_nothing(self) -> None:
         self.dpkg("--install", "/drumlin.deb")

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash/digest.h"
+#include "shard/packs/inline_owners.h"
 #include "shard/packs/rows.h"
 #include "shard/read_value.h"
 
@@ -54,6 +55,8 @@ void PackChecker::note_written(const AppliedCommands::Entry& entry) {
 
 void PackChecker::applied(const AppliedCommands::Entry& entry) {
   note_written(entry);
+  if (get_if<shard::ScanForPacks>(&entry.command.payload) != nullptr)
+    first_scan_.try_emplace(entry.group, entry.index.value());
   if (get_if<shard::BeginPack>(&entry.command.payload) != nullptr) {
     voters_at_draft_[{entry.group, shard::decode_reply(entry.reply).value().version}] =
         fewest_voters(entry.group);
@@ -139,6 +142,22 @@ void PackChecker::check_synced(const ReplicaEvent& event) {
                    event.node.value(), event.index.value()));
 }
 
+// The scan may miss an older body that passes from one owner to another, as in a rename.
+std::string PackChecker::forgotten_body(const kv::View& rows, const shard::Keys& keys,
+                                        const shard::PackTotals& totals) const {
+  const auto since = first_scan_.find(GroupId(keys.shard()));
+  if (since == first_scan_.end()) return {};
+  for (const shard::InlinePage all = shard::read_inline_page(rows, keys, "", UINT32_MAX).value();
+       const shard::OwnedInline& body : all.bodies) {
+    if (body.id.index > since->second && totals.covers(body.size) &&
+        !shard::read_waiting(rows, keys, body.id).value() &&
+        !shard::read_member(rows, keys, body.id).value()) {
+      return fmt::format("the body of entry {} neither waits nor is packed", body.id.index);
+    }
+  }
+  return {};
+}
+
 // The bounds are computed here once more, so that a mistake in the product's is noticed.
 std::string PackChecker::unfinished(uint32_t shard, Cluster::Nodes set) {
   const GroupId group(shard);
@@ -154,7 +173,7 @@ std::string PackChecker::unfinished(uint32_t shard, Cluster::Nodes set) {
   }
   const shard::PackTotals totals = shard::count_packs(*rows, keys).value();
   const shard::PackLimits& limits = cluster_.config(1).packs;
-  std::string why;
+  std::string why = forgotten_body(*rows, keys, totals);
   if (choice.on && !shard::read_packing(*rows, keys).value().scanned) why = "it is not scanned";
   if (choice.on &&
       (totals.waiting_bodies >= limits.max_bodies || totals.waiting_bytes >= limits.min_bytes))

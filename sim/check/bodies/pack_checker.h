@@ -8,8 +8,8 @@
 //   - the rows contradict each other or the objects (shard::check_packs());
 //   - the replica applies the entry before its log is synced, under any storage.sync.
 //
-// When all faults have ended, too few bodies for a pack may wait, and no pack may have a third of
-// waste. Files that a fault may have taken (Cluster::may_have_lost()) are excused.
+// When all faults have ended, too few bodies for a pack may wait, all others that are new must be
+// packed, and no pack may have a third of waste. Files that a fault may have taken (Cluster::may_have_lost()) are excused.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,8 @@
 #include <utility>
 #include <vector>
 
+#include "shard/keys.h"
+#include "shard/packs/totals.h"
 #include "sim/check/applied_commands.h"
 #include "sim/check/stored_bodies.h"
 
@@ -43,6 +45,8 @@ class PackChecker {
   std::optional<std::string> check_copies(GroupId group, const shard::KeepPack& keep);
   void check_members(GroupId group, uint64_t pack, const std::optional<std::string>& bytes);
   void check_synced(const ReplicaEvent& event);
+  std::string forgotten_body(const kv::View& rows, const shard::Keys& keys,
+                             const shard::PackTotals& totals) const;
   std::string unfinished(uint32_t shard, Cluster::Nodes set);
   void fail(GroupId group, const std::string& what);
 
@@ -51,6 +55,7 @@ class PackChecker {
   // By shard and entry: the hashes of the bodies that it carries.
   std::map<std::pair<GroupId, uint64_t>, std::vector<uint64_t>> written_;
   std::map<std::pair<GroupId, uint64_t>, size_t> voters_at_draft_;  // by shard and pack
+  std::map<GroupId, uint64_t> first_scan_;  // the entry from which the shard notes new bodies
   std::set<std::pair<GroupId, LogIndex>> to_be_synced_;  // whose first replica is being checked
 };
 

@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
-#include <iterator>
 #include <ranges>
 #include <string>
 #include <vector>
 
 #include "node/parts.h"
+#include "shard/packs/types.h"
+#include "shard/read_value.h"
 #include "sim/oracle/packs/lost_pack_rows.h"
 #include "sim/oracle/packs/packed_objects.h"
 #include "sim/plan/draw_packs.h"
@@ -18,8 +18,10 @@ namespace drumlin::sim {
 namespace {
 
 constexpr Duration kPackDrillLimit = 120s;
-// A body of three chunks then takes longer than the first attempts of a router.
 constexpr Duration kSlowJob = 400ms;
+constexpr Duration kFetchedBodiesKept = 5s;  // by replica/packs/pack_reader.h
+constexpr std::string_view kLateFetch = "packs.late_fetch";
+constexpr uint32_t kAlways = 1024;
 
 class PackDrill {
  public:
@@ -55,8 +57,10 @@ class PackDrill {
       cluster_.machine(node).disk().limit_free(SimDisk::kNoLimit);
     have_coded(client);
     if (has_drives) read_from_slow_drives(client);
+    read_with_late_fetches(client);
     read_ranges(client);
-    read_during_repacking(client);
+    compact_one_deletion(client);
+    repack_halves(client);
     steps_.activity = "deletes the objects";
     while (!objects_.objects().empty())
       objects_.remove(client, objects_.objects().begin()->first);
@@ -148,11 +152,7 @@ class PackDrill {
     for (const std::string& name : objects_.objects() | std::views::keys | std::views::take(3)) {
       const uint32_t leader = await_leader(client);
       set_job_time(kSlowJob);
-      ++readers_;
-      steps_.spawn([this, leader, name](DrillClient& reader) {
-        read(reader, leader, name);
-        --readers_;
-      });
+      spawn_reader(leader, name);
       client.sleep_for(kSlowJob / 8);
       const Instant began = world_.now();
       client.put(other, "x");
@@ -164,6 +164,14 @@ class PackDrill {
     steps_.require(fastest_write < kSlowJob * 3 / 4,
                    fmt::format("writes take {:.2f} s while a packed body is read from a slow drive",
                                to_seconds(fastest_write)));
+  }
+
+  void spawn_reader(uint32_t node, const std::string& name) {
+    ++readers_;
+    steps_.spawn([this, node, name](DrillClient& reader) {
+      read(reader, node, name);
+      --readers_;
+    });
   }
 
   void await_readers(DrillClient& client) const {
@@ -180,24 +188,57 @@ class PackDrill {
     }
   }
 
-  // Nodes keep what they have fetched, so each object is read only once.
-  void read_during_repacking(DrillClient& client) {
-    steps_.activity = "reads during repacking";
-    std::vector<std::string> names(std::from_range, objects_.objects() | std::views::keys);
-    std::vector<std::string> kept;
-    for (size_t i = 0; i < names.size(); ++i)
-      i % 2 == 1 ? kept.push_back(names[i]) : objects_.remove(client, names[i]);
-    check_salvage();
-    for (const std::string& name : kept) {
-      ++readers_;
-      steps_.spawn([this, name](DrillClient& reader) {
-        reader.sleep_for(reader.api.rng.duration_between(Duration(0), 1s));
-        read(reader, reader.api.rng.pick(nodes_), name);
-        --readers_;
-      });
-    }
-    objects_.pack(client);
+  // A fetch may outlast several attempts of a router, whose last must still get its bytes.
+  void read_with_late_fetches(DrillClient& client) {
+    steps_.activity = "reads while fetches are late";
+    client.sleep_for(kFetchedBodiesKept);
+    world_.chaos().force(kLateFetch, kAlways);
+    for (const std::string& name : objects_.objects() | std::views::keys | std::views::take(4))
+      spawn_reader(client.api.rng.pick(nodes_), name);
     await_readers(client);
+    world_.chaos().force();
+  }
+
+  void compact_one_deletion(DrillClient& client) {
+    objects_.remove(client, objects_.objects().begin()->first);
+    check_salvage();
+    steps_.activity = "asks for a compaction";
+    while (client.ask_api("POST", "/v1/segments/compact?waste=1").status / 100 != 2)
+      client.pause();
+    objects_.await_requests(client);
+    const shard::Keys keys(objects_.shard(), 1);
+    const std::string prefix = keys.all();
+    const auto rows = cluster_.newest_rows(GroupId(objects_.shard()), prefix);
+    if (rows == nullptr) return;
+    DRUMLIN_CHECK_OK(shard::each_row<shard::PackUse>(
+        *rows, keys.packs(shard::Keys::PackRow::kUse), [&](Reader, const shard::PackUse& use) {
+          steps_.require(100 * use.waste_bytes() < use.bytes, "a compaction has left waste");
+          return Status();
+        }));
+  }
+
+  // Either some members cannot be copied at first, or a pack goes while its members are fetched.
+  void repack_halves(DrillClient& client) {
+    steps_.activity = "has packs rewritten";
+    client.sleep_for(kFetchedBodiesKept);
+    const std::vector<std::string> names(std::from_range, objects_.objects() | std::views::keys);
+    for (const std::string& name : names | std::views::stride(2))
+      objects_.remove(client, name);
+    const bool reads = client.api.rng.chance(1, 2);
+    reads ? world_.chaos().force(kLateFetch, kAlways)
+          : world_.chaos().force("packs.member_unreadable", kAlways / 2);
+    for (const std::string& name : objects_.objects() | std::views::keys) {
+      if (reads) spawn_reader(client.api.rng.pick(nodes_), name);
+    }
+    client.sleep_for(400ms);
+    if (reads) world_.chaos().force();
+    client.ask_api("POST", "/v1/packing?now");
+    client.sleep_for(2s);
+    world_.chaos().force();
+    await_readers(client);
+    objects_.pack(client);
+    for (const std::string& name : objects_.objects() | std::views::keys)
+      read(client, client.api.rng.pick(nodes_), name);
   }
 
   void check_salvage() {

@@ -2,7 +2,7 @@
 // or while a replica moves. It reads them from slow and cold drives, also during repacking, and
 // deletes them. Violations ("pack_drill"):
 //
-//   - an object is not packed when `packing on --now` has ended;
+//   - an object is not packed when `packing on --now` has ended, or a compaction leaves waste;
 //   - a GET fails, or has other bytes than its range;
 //   - a write to the shard waits for the data drive from which a packed body is being read;
 //   - salvage does not rebuild a lost kind of row (lost_pack_rows.h);

@@ -54,8 +54,7 @@ void PackedObjects::store(DrillClient& client, uint32_t packs) {
   }
 }
 
-void PackedObjects::pack(DrillClient& client) {
-  change_packing(client, "mode=on&now");
+void PackedObjects::await_requests(DrillClient& client) {
   for (bool is_busy = true; is_busy;) {
     client.pause();
     const std::string status = client.get_api("/v1/packing");
@@ -63,6 +62,11 @@ void PackedObjects::pack(DrillClient& client) {
     const boost::json::value fields = boost::json::parse(status);
     is_busy = fields.at("busy_shards") != 0 || fields.at("uncounted_shards") != 0;
   }
+}
+
+void PackedObjects::pack(DrillClient& client) {
+  change_packing(client, "mode=on&now");
+  await_requests(client);
   std::set<std::string> packed;
   for (auto& [pack, names] : members(client))
     packed.merge(names);

@@ -20,6 +20,8 @@ class PackedObjects {
   void store(DrillClient& client, uint32_t packs);
   // Turns packing on with `now`, and waits for the end of that. No object may then be unpacked.
   void pack(DrillClient& client);
+  // Waits until no shard works on an operator's request.
+  void await_requests(DrillClient& client);
   void remove(DrillClient& client, const std::string& name);
 
   // A name in the shard that has not been returned before: "bucket/key".

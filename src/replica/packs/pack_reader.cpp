@@ -101,6 +101,8 @@ void PackReader::forget_old() {
 }
 
 void PackReader::run(const std::shared_ptr<Fetch>& fetch, const shard::PlacedBody& body) {
+  const Duration delay = services_.runtime.buggify("packs.late_fetch", Duration(0), 500ms, 2800ms);
+  if (delay > 0ms) services_.runtime.sleep_for(delay).ignore();
   const Clock& clock = services_.runtime.clock();
   const Instant deadline = after(clock, services_.options.request_timeout);
   const auto read_range = [this, deadline](const ReadChunk& range) {

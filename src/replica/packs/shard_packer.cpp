@@ -76,7 +76,7 @@ bool ShardPacker::may_have_sources(const Conditions& conditions) const {
 
 bool ShardPacker::has_work(const Conditions& conditions) const {
   if (!leads() || now() < retry_at_) return false;
-  return !packing_ || has_new_request() || must_scan() || now() >= skipped_until_ ||
+  return !packing_ || has_new_request() || may_scan() || now() >= skipped_until_ ||
          may_have_bodies(conditions) || may_have_sources(conditions);
 }
 
@@ -128,10 +128,7 @@ Status ShardPacker::work(const Conditions& conditions) {
         shard::HurryPacks{policy().hurries, policy().rewrites, policy().waste_percent});
   }
   // The rows of a scan take space, so a full drive is relieved by turns.
-  if (must_scan() && !parts_.health.lacks_room_for_small_bodies(group_) &&
-      !services_.runtime.buggify("packs.pack_before_scan")) {
-    return scan();
-  }
+  if (may_scan() && !parts_.health.lacks_room_for_small_bodies(group_)) return scan();
   std::vector<uint64_t> sources;
   if (may_have_sources(conditions)) {
     DRUMLIN_ASSIGN(shard::ChosenSources chosen, look_for_sources(conditions));
@@ -146,7 +143,7 @@ Status ShardPacker::work(const Conditions& conditions) {
     if (packed) return {};
   }
   if (!sources.empty()) return repack(sources);
-  return must_scan() ? scan() : Status();
+  return may_scan() ? scan() : Status();
 }
 
 Status ShardPacker::propose(shard::Payload command) {
@@ -182,6 +179,8 @@ Status ShardPacker::release(std::vector<uint64_t> unused) {
 
 Status ShardPacker::scan() {
   const uint32_t rows = services_.runtime.buggify("packs.short_scans", kScannedRows, 1U, 8U);
+  // So that a simulated scan lasts while other bodies are written and packed, as a real one does.
+  if (rows < kScannedRows) scan_again_ = now() + rows * 400ms;
   return change_packing(shard::ScanForPacks{services_.options.packs.min_body_bytes, rows});
 }
 

@@ -64,6 +64,7 @@ class ShardPacker {
   Instant now() const { return services_.runtime.clock().now(); }
   bool has_new_request() const;
   bool must_scan() const;
+  bool may_scan() const { return must_scan() && now() >= scan_again_; }
   bool needs_room() const;
   BodyInputs body_inputs(const Conditions& conditions) const;
   SourceInputs source_inputs(const Conditions& conditions) const;
@@ -94,6 +95,7 @@ class ShardPacker {
   std::optional<BodyInputs> without_bodies_;
   std::optional<SourceInputs> without_sources_;
   Instant sources_again_{};
+  Instant scan_again_{};
   // Until a look has shown otherwise, the operator may wait for some.
   bool has_requested_bodies_ = true;
   bool has_requested_sources_ = true;
