@@ -14,10 +14,16 @@ class PackDrawer {
   PackDrawer(Rng rng, Plan& plan, uint32_t duration_ms)
       : rng_(rng), plan_(plan), duration_ms_(duration_ms) {}
 
-  void draw_commands() {
+  void draw_sizes() {
     plan_.pack_from_bytes = rng_.chance(1, 2) ? 1 : log(2, 256);
     plan_.pack_bodies = between(2, 8);
     if (!plan_.has(FaultKind::kCoding)) plan_.coding_age_ms = rng_.chance(1, 2) ? 1 : log(50, 2000);
+  }
+
+  // The drill then turns packing on for the first time, and so meets the scan.
+  void keep_off() { add(0, /*on=*/false, 0); }
+
+  void draw_commands() {
     // A late start leaves bodies for the scan.
     uint32_t at = rng_.chance(1, 2) ? 0 : between(0, duration_ms_ / 2);
     add(at, /*on=*/true, between(0, 1));
@@ -67,26 +73,35 @@ class PackDrawer {
   const uint32_t duration_ms_;
 };
 
+bool has_room_for_pack_drill(const Plan& plan) {
+  constexpr uint32_t kLargestDrawnMinimum = 256;
+  return !plan.has_site_clients() && plan.history.empty() &&
+         plan.inline_bytes >= kLargestDrawnMinimum &&
+         plan.older_levels + plan.buckets_per_user + plan.dead_drives + plan.survivor == 0;
+}
+
 }  // namespace
 
 void draw_packs(Rng rng, const Scenario& scenario, Plan& plan, Plan& shared) {
   if (!wants(scenario, "packing") || scenario.fault_every_ms == 0 || plan.budget == 0) return;
   if (!plan.has_copies_in_files()) return;
-  if (!rng.chance(2, 3) && !scenario.faults.starts_with("packing")) return;
+  const bool packs = rng.chance(2, 3) || scenario.faults.starts_with("packing");
+  Rng drill = rng.stream("drill");
+  const bool has_drill = &plan == &shared && has_room_for_pack_drill(plan) &&
+                         (plan.lost_objects != 0 || drill.chance(packs ? 2 : 1, 3));
+  if (!packs && !has_drill) return;
+  if (has_drill) plan.pack_drill = drill.chance(1, 3) ? 2 : 1;
   PackDrawer drawer(rng, plan, shared.duration_ms);
+  drawer.draw_sizes();
+  if (!packs) return drawer.keep_off();
   drawer.draw_commands();
   drawer.draw_aim();
   if (wants(scenario, "hold")) drawer.draw_hold(shared);
-  Rng drill = rng.stream("drill");
-  if (&plan == &shared && suits_pack_drill(plan) && (plan.lost_objects != 0 || drill.chance(2, 3)))
-    plan.pack_drill = drill.chance(1, 3) ? 2 : 1;
 }
 
 bool suits_pack_drill(const Plan& plan) {
-  return plan.has(FaultKind::kPacking) && plan.has_copies_in_files() &&
-         plan.pack_from_bytes <= plan.inline_bytes && !plan.has_site_clients() &&
-         plan.history.empty() &&
-         plan.older_levels + plan.buckets_per_user + plan.dead_drives + plan.survivor == 0;
+  return has_room_for_pack_drill(plan) && plan.has(FaultKind::kPacking) &&
+         plan.has_copies_in_files() && plan.pack_from_bytes <= plan.inline_bytes;
 }
 
 }  // namespace drumlin::sim

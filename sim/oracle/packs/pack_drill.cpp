@@ -43,14 +43,17 @@ class PackDrill {
  private:
   void work(DrillClient& client) {
     objects_.store(client, /*packs=*/3);
+    if (cluster_.registry().packing.changes == 0) write_during_the_scan(client);
     const bool has_drives = std::ranges::all_of(nodes_, [this](uint32_t node) {
       return cluster_.takes_part(node) &&
              cluster_.node(node)->parts().replicas->space().copies_on_drives();
     });
     if (has_drives && plan_.pack_drill == 2) {
       fill_system_drives(client);
-    } else if (has_drives) {
+    } else if (has_drives && client.api.rng.chance(2, 3)) {
       move_replica_behind_stalled_leader(client);
+    } else {
+      delete_while_packed(client);
     }
     objects_.pack(client);
     for (const uint32_t node : nodes_)
@@ -66,6 +69,17 @@ class PackDrill {
       objects_.remove(client, objects_.objects().begin()->first);
   }
 
+  void write_during_the_scan(DrillClient& client) {
+    world_.chaos().force("packs.short_scans", kAlways);
+    client.ask_api("POST", "/v1/packing?mode=on");
+    client.sleep_for(600ms);
+    objects_.add(client, /*packs=*/1);
+    client.ask_api("POST", "/v1/packing?now");
+    client.sleep_for(2s);
+    world_.chaos().force();
+    objects_.store(client, /*packs=*/1);
+  }
+
   void fill_system_drives(DrillClient& client) {
     world_.chaos().reached("sim.packing_on_full_drives");
     for (const uint32_t node : nodes_) {
@@ -73,6 +87,14 @@ class PackDrill {
       cluster_.limit_disk(node, sixteenth * client.api.rng.between(10, 13));
     }
     client.sleep_for(1s);
+  }
+
+  void delete_while_packed(DrillClient& client) {
+    world_.chaos().force("packs.late_keep", kAlways);
+    client.ask_api("POST", "/v1/packing?mode=on&now");
+    client.sleep_for(700ms);
+    objects_.remove(client, objects_.objects().begin()->first);
+    world_.chaos().force();
   }
 
   // The followers confirm a pack at once, and one of them is replaced before the leader has it.

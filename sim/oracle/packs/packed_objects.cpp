@@ -29,10 +29,13 @@ void PackedObjects::change_packing(DrillClient& client, const std::string& query
 }
 
 void PackedObjects::store(DrillClient& client, uint32_t packs) {
-  constexpr uint64_t kMostBodiesOfPack = 8;
-  constexpr uint64_t kMostBytes = 6000;
   change_packing(client, "mode=off");
   steps_.activity = "stores small objects";
+  if (partitions_ == 0) choose_shard(client);
+  add(client, packs);
+}
+
+void PackedObjects::choose_shard(DrillClient& client) {
   client.create_bucket(bucket_);
   partitions_ = boost::json::parse(client.get_api("/v1/buckets?prefix=" + bucket_))
                     .at("buckets")
@@ -41,6 +44,11 @@ void PackedObjects::store(DrillClient& client, uint32_t packs) {
                     .to_number<uint32_t>();
   const auto partition = static_cast<uint32_t>(client.api.rng.below(partitions_));
   shard_ = shard::shard_of_partition(bucket_, partition, cluster_.shards());
+}
+
+void PackedObjects::add(DrillClient& client, uint32_t packs) {
+  constexpr uint64_t kMostBodiesOfPack = 8;
+  constexpr uint64_t kMostBytes = 6000;
   // Large enough that packs are coded, and that bodies span chunks.
   const uint64_t most = std::max<uint64_t>(
       plan_.pack_from_bytes,

@@ -18,6 +18,8 @@ class PackedObjects {
 
   // Turns packing off, and stores enough objects for about `packs` packs.
   void store(DrillClient& client, uint32_t packs);
+  // The same, but packing stays as it is. REQUIRES: store() was called.
+  void add(DrillClient& client, uint32_t packs);
   // Turns packing on with `now`, and waits for the end of that. No object may then be unpacked.
   void pack(DrillClient& client);
   // Waits until no shard works on an operator's request.
@@ -34,6 +36,7 @@ class PackedObjects {
   std::map<uint64_t, std::set<std::string>> members(DrillClient& client);
 
  private:
+  void choose_shard(DrillClient& client);
   void change_packing(DrillClient& client, const std::string& query);
 
   const Plan& plan_;

@@ -294,6 +294,8 @@ Status ShardPacker::write_pack(
     }
     const bool repacks = !sources.empty();
     pack.sources = std::move(sources);
+    const Duration delay = services_.runtime.buggify("packs.late_keep", Duration(0), 500ms, 1500ms);
+    if (delay > 0ms) services_.runtime.sleep_for(delay, &parts_.stop).ignore();
     DRUMLIN_TRY(propose(std::move(pack)));
     is_kept = true;
     repacks ? services_.runtime.probe("packs.repacked") : services_.runtime.probe("packs.kept");
