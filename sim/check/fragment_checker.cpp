@@ -32,18 +32,6 @@ bool may_lose_state(const Plan& plan) {
          std::ranges::any_of(kKinds, [&](FaultKind kind) { return plan.has(kind); });
 }
 
-// A replica that does not know yet that all nodes support files keeps copies in rows.
-bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id) {
-  if (!cluster.running(node) || !cluster.takes_part(node)) return false;
-  bool has = false;
-  cluster.machine(node).look([&] {
-    const auto view = cluster.node(node)->parts().data->kv->snapshot(kv::Access::kBlocking);
-    const auto bodies = replica::bodies_with_rows(*view, id.shard);
-    has = bodies.ok() && bodies->contains(id.body);
-  });
-  return has;
-}
-
 }  // namespace
 
 FragmentChecker::FragmentChecker(World& world, const Plan& plan, Cluster& cluster,

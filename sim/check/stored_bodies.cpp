@@ -5,6 +5,7 @@
 #include "base/hash/digest.h"
 #include "base/text/text.h"
 #include "node/parts.h"
+#include "replica/chunks/copy_store.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
 #include "shard/large/codec.h"
@@ -159,6 +160,17 @@ bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
     if (read_intact(machine, id, bodies.content_of(id).value())) ++intact;
   }
   return intact == set.scheme.data;
+}
+
+bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id) {
+  if (!cluster.running(node) || !cluster.takes_part(node)) return false;
+  bool has = false;
+  cluster.machine(node).look([&] {
+    const auto view = cluster.node(node)->parts().data->kv->snapshot(kv::Access::kBlocking);
+    const auto bodies = replica::bodies_with_rows(*view, id.shard);
+    has = bodies.ok() && bodies->contains(id.body);
+  });
+  return has;
 }
 
 bool would_lose_entry(Cluster& cluster, NodeId node, GroupId group, LogIndex index) {

@@ -61,6 +61,9 @@ std::optional<std::string> read_intact(const Machine& machine, const drives::Fil
 // Whether the holders of a coded body have enough intact fragments to decode it.
 bool has_enough_fragments(Cluster& cluster, const ShardBodies& bodies,
                           const shard::LargeBody& body);
+// A replica that does not know yet that all nodes support files keeps copies in rows. False if the
+// node does not run.
+bool has_rows_of(Cluster& cluster, uint32_t node, const drives::FileId& id);
 // Whether the node runs, and a power cut would take this entry from its log.
 bool would_lose_entry(Cluster& cluster, NodeId node, GroupId group, LogIndex index);
 

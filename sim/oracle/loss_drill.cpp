@@ -158,7 +158,7 @@ std::set<std::string> LossDrill::read_all(DrillClient& client, bool loss_is_know
       // A pack is read by the shard's leader, and another node learns only that it is damaged.
       const bool names_cause =
           answer.body.contains("too few fragments") ||
-          (packed_.objects().contains(name) && answer.body.contains("there is no other copy"));
+          (packed_.objects().contains(name) && answer.body.contains("stored data is damaged"));
       steps_.require(took < kQuickRefusal && names_cause, said);
     }
   }

@@ -1,6 +1,7 @@
 #include "drives/file_reader.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/hash/digest.h"
 #include "runtime/read_again.h"
@@ -78,9 +79,10 @@ Result<Blob> FileReader::read(uint32_t chunk, uint64_t first, uint64_t count,
       std::span(trailer_->piece_crcs).subspan(trailer_->first_piece_of(chunk))};
   // The kernel takes the two ranges of a packed body that spans chunks for the start of a stream.
   const bool is_whole = first == 0 && count >= stored.size;
-  file_->allow_read_ahead(is_whole && chunk == next_chunk_.get());
+  const auto bit = static_cast<int>(chunk % 64);
+  file_->allow_read_ahead(is_whole && (std::rotr(next_chunks_.get(), bit) & 1U) != 0);
   DRUMLIN_ASSIGN(const Blob bytes, read_checked(*file_, stored, first, count, buffers, may_wait));
-  if (is_whole) next_chunk_.set(chunk + 1);
+  if (is_whole) next_chunks_.with([bit](uint64_t& bits) { bits |= std::rotl(uint64_t{2}, bit); });
   return may_wait ? bytes : bytes.with_origin({file_, stored.offset + first});
 }
 

@@ -37,8 +37,9 @@ class FileReader {
  private:
   const std::shared_ptr<BlockingFile> file_;
   const std::optional<Trailer> trailer_;
-  // The chunk after the last one that was read whole. Only its read counts as sequential.
-  mutable Guarded<uint32_t> next_chunk_{UINT32_MAX};
+  // Bit n: a chunk whose number is n modulo 64 follows one that was read whole. So its read counts
+  // as sequential, also between the reads of other downloads.
+  mutable Guarded<uint64_t> next_chunks_;
 };
 
 // Bytes [first, first + count) of the chunk at `offset`, which has `size` bytes and these checksums

@@ -55,6 +55,8 @@ void PackChecker::note_written(const AppliedCommands::Entry& entry) {
 
 void PackChecker::applied(const AppliedCommands::Entry& entry) {
   note_written(entry);
+  for (uint32_t node = 1; plan_.pack_drill == 2 && node <= cluster_.nodes(); ++node)
+    drill_has_filled_ = drill_has_filled_ || cluster_.machine(node).disk().limited();
   if (get_if<shard::ScanForPacks>(&entry.command.payload) != nullptr)
     first_scan_.try_emplace(entry.group, entry.index.value());
   if (get_if<shard::BeginPack>(&entry.command.payload) != nullptr) {
@@ -76,16 +78,19 @@ std::optional<std::string> PackChecker::copy_on(uint32_t node, const drives::Fil
 }
 
 bool PackChecker::is_excused(uint32_t node, const drives::FileId& id) const {
+  // With its unsynced log a replica may lose its feature level, and then stores copies in rows.
+  const bool may_hide_rows = plan_.sync != LogSync::kAlways && !cluster_.takes_part(node);
   return cluster_.may_have_lost(node, id.path()) ||
-         cluster_.may_have_lost(node, std::string(drives::kLabelFile));
+         cluster_.may_have_lost(node, std::string(drives::kLabelFile)) || may_hide_rows ||
+         has_rows_of(cluster_, node, id);
 }
 
 void PackChecker::check_voters(const ConfirmedBody& confirmed) {
   const drives::FileId id{static_cast<uint32_t>(confirmed.group.value()), confirmed.body.number};
   for (const NodeId voter : confirmed.members.all()) {
     const auto node = static_cast<uint32_t>(voter.value());
-    if (!confirmed.members.votes(voter) || is_excused(node, id) ||
-        copy_on(node, id, confirmed.body))
+    if (!confirmed.members.votes(voter) || copy_on(node, id, confirmed.body) ||
+        is_excused(node, id))
       continue;
     fail(confirmed.group,
          fmt::format("pack {} is about to be kept, and voter {} has no durable copy", id.path(),
@@ -105,7 +110,7 @@ std::optional<std::string> PackChecker::check_copies(GroupId group, const shard:
   }
   // The members may have changed since the proposal, and new voters fetch what they lack.
   const size_t voters = std::min(fewest_voters(group), voters_at_draft_[{group, pack.number}]);
-  const bool may_be_short = plan_.may_be_full() || plan_.fill_kib != 0 || plan_.pack_drill == 2;
+  const bool may_be_short = plan_.may_be_full() || plan_.fill_kib != 0 || drill_has_filled_;
   const size_t needed = may_be_short && keep.sources.empty() ? raft::majority_of(voters) : voters;
   if (holders < needed) {
     fail(group, fmt::format("pack {} is kept with {} durable copies, for {} voters", id.path(),

@@ -52,6 +52,7 @@ class PackChecker {
 
   const Plan& plan_;
   Cluster& cluster_;
+  bool drill_has_filled_ = false;  // the system drives
   // By shard and entry: the hashes of the bodies that it carries.
   std::map<std::pair<GroupId, uint64_t>, std::vector<uint64_t>> written_;
   std::map<std::pair<GroupId, uint64_t>, size_t> voters_at_draft_;  // by shard and pack

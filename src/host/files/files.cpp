@@ -212,8 +212,10 @@ Status BlockingPosixFile::drop_cache() {
 }
 
 void BlockingPosixFile::allow_read_ahead(bool allowed) {
-  if (reads_ahead_.exchange(allowed, std::memory_order_relaxed) != allowed)
-    (void)::posix_fadvise(fd_.get(), 0, 0, allowed ? POSIX_FADV_NORMAL : POSIX_FADV_RANDOM);
+  reads_ahead_.with([&](bool& reads_ahead) {
+    if (std::exchange(reads_ahead, allowed) != allowed)
+      (void)::posix_fadvise(fd_.get(), 0, 0, allowed ? POSIX_FADV_NORMAL : POSIX_FADV_RANDOM);
+  });
 }
 
 // Linux takes the descriptor before it creates the file, so such a failure has had no effect.

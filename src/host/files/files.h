@@ -6,6 +6,7 @@
 
 #include <atomic>
 
+#include "base/concurrency/guarded.h"
 #include "base/time.h"
 #include "host/fd.h"
 #include "runtime/disk.h"
@@ -42,7 +43,7 @@ class BlockingPosixFile final : public BlockingFile {
   Fd fd_;
   std::string path_;
   std::atomic<int> write_back_error_ = 0;  // for sync() to report
-  std::atomic<bool> reads_ahead_ = true;
+  Guarded<bool> reads_ahead_{true};
 };
 
 class BlockingPosixDisk final : public BlockingDisk {

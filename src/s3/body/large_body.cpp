@@ -35,7 +35,7 @@ Error stored_body_error(const Status& status) {
   if (status.is(Code::kNotFound)) return from_store(Status(Code::kUnavailable, status.message()));
   if (status.is(Code::kCorrupt) && !status.is(Reason::kTooFewFragments)) {
     Error error(ErrorCode::kInternalError,
-                "The object is damaged, and there is no other copy of it.");
+                "The object cannot be read: stored data is damaged, and no intact copy was found.");
     error.why = status.message();
     return error;
   }

@@ -363,7 +363,7 @@ class Backups(Losing):
             path.unlink()
         self.world.cluster.start()
         self.assertEqual(self.refusal(self.world.s3(retries=1).get_object, Key="object-0"),
-                         (500, "The object is damaged, and there is no other copy of it."))
+                         (500, "The object cannot be read: stored data is damaged, and no intact copy was found."))
         archive = os.path.join(self.world.directory, "all.tar")
         self.assertRegex(self.drumlin("export", "--output", archive, code=1), "object-0.*is damaged")
 

@@ -121,7 +121,7 @@ class Packing(WithPacks):
         with self.assertRaises(botocore.exceptions.ClientError) as caught:
             self.world.s3(retries=1).get_object(Bucket=self.BUCKET, Key="object-1")
         self.assertEqual(caught.exception.response["ResponseMetadata"]["HTTPStatusCode"], 500)
-        self.assertIn("there is no other copy", caught.exception.response["Error"]["Message"])
+        self.assertIn("stored data is damaged", caught.exception.response["Error"]["Message"])
         said = admin(self.world.nodes[0], "verify", check=False)
         for key in self.objects:
             self.assertIn(f"{self.BUCKET}/{key}", said.stdout + said.stderr)
