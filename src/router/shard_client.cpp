@@ -230,7 +230,7 @@ Result<T> ShardClient::search(uint32_t shard, Instant deadline, bool write, size
         if (!uncertain) return last;
         break;
       default:
-        if (!uncertain) return last;
+        if (!uncertain || !write) return last;
         return Status(Code::kOutcomeUnknown, last.message());
     }
     // As if the time were up: the caller must hear what may still happen.
