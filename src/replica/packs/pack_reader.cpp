@@ -27,7 +27,9 @@ Result<Blob> join_ranges(uint32_t shard, const shard::PackMember& place,
   while (joined.size() < place.size) {
     const uint64_t at = place.offset + joined.size();
     const uint64_t first = at % place.chunk_bytes;
-    const uint64_t count = std::min(place.size - joined.size(), place.chunk_bytes - first);
+    uint64_t count = std::min(place.size - joined.size(), place.chunk_bytes - first);
+    // A drive takes reads of whole chunks for a download, and reads ahead into the next body.
+    if (count == place.size && count == place.chunk_bytes) count -= count / 2;
     const ChunkId chunk{shard, place.pack, static_cast<uint32_t>(at / place.chunk_bytes)};
     DRUMLIN_ASSIGN(Blob range, read_range({chunk, first, count}));
     if (range.size() != count) return Status(Code::kCorrupt, "a chunk of a pack is too short");
