@@ -39,6 +39,24 @@ bool is_in_log(const SimDisk& disk, const std::string& path) {
          });
 }
 
+std::set<std::pair<uint32_t, uint64_t>> bodies_without_intact_files(Cluster& cluster) {
+  std::set<std::pair<uint32_t, uint64_t>> out;
+  for (uint32_t shard = 0; shard < cluster.shards(); ++shard) {
+    const auto bodies = ShardBodies::of(cluster, shard);
+    if (!bodies) continue;
+    for (const auto& [number, body] : bodies->live) {
+      bool is_intact = body.coded() && has_enough_fragments(cluster, *bodies, body);
+      for (uint32_t node = 1; node <= cluster.nodes() && !is_intact; ++node) {
+        is_intact = read_intact(cluster.machine(node), {shard, number},
+                                {body.size, body.chunk_bytes, body.crcs})
+                        .has_value();
+      }
+      if (!is_intact) out.emplace(shard, number);
+    }
+  }
+  return out;
+}
+
 size_t damage_bodies_with(Cluster& cluster, std::string_view bytes) {
   size_t total = 0;
   for (uint32_t node = 1; node <= cluster.nodes(); ++node) {

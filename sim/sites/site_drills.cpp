@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/faults/body_damage.h"
@@ -59,10 +60,18 @@ void SiteDrills::damage_one_site(SiteClient& client) {
   // A site does not ask the other while a node that may have the body is away.
   const uint32_t site = pair_.plan().comeback != 0 && client.rng.chance(1, 2) ? 0 : 1;
   const size_t from = client.rng.below(bytes.size() - kRecognizedBytes + 1);
-  if (damage_bodies_with(pair_.cluster(site), bytes.substr(from, kRecognizedBytes)) > 0)
+  Cluster& cluster = pair_.cluster(site);
+  const auto lost_before = bodies_without_intact_files(cluster);
+  if (damage_bodies_with(cluster, bytes.substr(from, kRecognizedBytes)) > 0)
     pair_.world().chaos().reached("sim.site_body_damaged");
   if (until_ok(client, site, "GET", target).body != bytes)
     pair_.verdict().safety("content", fmt::format("site {} serves a damaged body", site));
+  // Damage to a pack also hits other objects, and the next drill may cut the link.
+  activity_ = fmt::format("waits until site {} has replaced its damaged pack", site);
+  while (cluster.registry().packing.changes != 0 &&
+         !std::ranges::includes(lost_before, bodies_without_intact_files(cluster))) {
+    client.pause(1s);
+  }
 }
 
 // The primary moves all bodies to another tier while the standby cannot follow.

@@ -78,8 +78,9 @@ std::optional<std::string> PackChecker::copy_on(uint32_t node, const drives::Fil
 }
 
 bool PackChecker::is_excused(uint32_t node, const drives::FileId& id) const {
-  // With its unsynced log a replica may lose its feature level, and then stores copies in rows.
-  const bool may_hide_rows = plan_.sync != LogSync::kAlways && !cluster_.takes_part(node);
+  // A replica that has lost its log stores copies in rows for a while, and the rows of a node that
+  // is down cannot be searched.
+  const bool may_hide_rows = !cluster_.takes_part(node);
   return cluster_.may_have_lost(node, id.path()) ||
          cluster_.may_have_lost(node, std::string(drives::kLabelFile)) || may_hide_rows ||
          has_rows_of(cluster_, node, id);
