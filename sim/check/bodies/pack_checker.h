@@ -9,7 +9,8 @@
 //   - the replica applies the entry before its log is synced, under any storage.sync.
 //
 // When all faults have ended, too few bodies for a pack may wait, all others that are new must be
-// packed, and no pack may have a third of waste. Files that a fault may have taken (Cluster::may_have_lost()) are excused.
+// packed, and no pack may have a third of waste. Files that a fault may have taken
+// (Cluster::may_have_lost()) are excused.
 #pragma once
 
 #include <cstdint>

@@ -47,17 +47,17 @@ void PackedObjects::choose_shard(DrillClient& client) {
 }
 
 void PackedObjects::add(DrillClient& client, uint32_t packs) {
-  constexpr uint64_t kMostBodiesOfPack = 8;
-  constexpr uint64_t kMostBytes = 6000;
+  constexpr uint64_t kMaxBodiesOfPack = 8;
+  constexpr uint64_t kMaxBytes = 6000;
   // Large enough that packs are coded, and that bodies span chunks.
-  const uint64_t most = std::max<uint64_t>(
+  const uint64_t max_size = std::max<uint64_t>(
       plan_.pack_from_bytes,
-      std::min<uint64_t>({plan_.inline_bytes, 2UL * plan_.chunk_bytes, kMostBytes}));
-  const uint64_t least = std::max<uint64_t>(plan_.pack_from_bytes, most / 2);
-  for (uint64_t left = packs * std::min<uint64_t>(plan_.pack_bodies, kMostBodiesOfPack); left > 0;
+      std::min<uint64_t>({plan_.inline_bytes, 2UL * plan_.chunk_bytes, kMaxBytes}));
+  const uint64_t min_size = std::max<uint64_t>(plan_.pack_from_bytes, max_size / 2);
+  for (uint64_t left = packs * std::min<uint64_t>(plan_.pack_bodies, kMaxBodiesOfPack); left > 0;
        --left) {
     const std::string name = new_name();
-    objects_[name] = client.random_bytes(client.api.rng.between(least, most));
+    objects_[name] = client.random_bytes(client.api.rng.between(min_size, max_size));
     client.put(name, objects_[name]);
   }
 }

@@ -1,5 +1,6 @@
 // PackBuilder: lays bodies end to end in the chunks of a pack. One pass over each chunk yields its
-// checksum, those of its bodies, and those that a body file needs. Never yields, and may run in a job.
+// checksum, those of its bodies, and those that a body file needs. Never yields, and
+// may run in a job.
 #pragma once
 
 #include <cstdint>
