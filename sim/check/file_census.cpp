@@ -188,7 +188,10 @@ std::string FileCensus::unfinished(const ShardBodies& bodies, Cluster::Nodes set
     const bool is_small = body.size <= plan_.inline_bytes;
     if (body.coded() && is_small)
       return fmt::format("the small body {} is coded", shard::body_name(number));
-    if (body.coded() ? bodies.set_of(body).scheme != wanted : !off && !is_small)
+    // The drill of full disks raises the limit, and a pack may lie between the two.
+    const bool is_large =
+        body.size > cluster_.config(static_cast<uint32_t>(replicas.begin()->value())).inline_bytes;
+    if (body.coded() ? bodies.set_of(body).scheme != wanted : !off && is_large)
       return fmt::format("body {} is not converted to {}", shard::body_name(number), wanted.name());
   }
   for (const shard::StripeSet& stripes : bodies.stripes.sets) {

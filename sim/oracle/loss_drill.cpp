@@ -50,7 +50,7 @@ void LossDrill::store(DrillClient& client) {
   }
   if (plan_.pack_drill == 0 || !suits_pack_drill(plan_) || !cluster_.serves_all_features()) return;
   packed_.store(client, /*packs=*/2);
-  packed_.pack(client);
+  if (!packed_.pack(client)) packed_.remove_all(client);
   objects_.insert_range(packed_.objects());
 }
 

@@ -18,7 +18,9 @@ namespace drumlin::sim {
 namespace {
 
 constexpr Duration kPackDrillLimit = 120s;
-constexpr Duration kSlowJob = 400ms;
+// A read of a coded pack may take over ten jobs, as it looks for each file on several drives, and
+// must still end within limits.request_timeout.
+constexpr Duration kSlowJob = 160ms;
 constexpr Duration kFetchedBodiesKept = 5s;  // by replica/packs/pack_reader.h
 constexpr std::string_view kLateFetch = "packs.late_fetch";
 constexpr uint32_t kAlways = 1024;
@@ -55,18 +57,17 @@ class PackDrill {
     } else {
       delete_while_packed(client);
     }
-    objects_.pack(client);
+    const bool is_packed = objects_.pack(client);
     for (const uint32_t node : nodes_)
       cluster_.machine(node).disk().limit_free(SimDisk::kNoLimit);
+    if (!is_packed) return objects_.remove_all(client);
     have_coded(client);
     if (has_drives) read_from_slow_drives(client);
     read_with_late_fetches(client);
     read_ranges(client);
     compact_one_deletion(client);
     repack_halves(client);
-    steps_.activity = "deletes the objects";
-    while (!objects_.objects().empty())
-      objects_.remove(client, objects_.objects().begin()->first);
+    objects_.remove_all(client);
   }
 
   void write_during_the_scan(DrillClient& client) {
@@ -227,7 +228,7 @@ class PackDrill {
     steps_.activity = "asks for a compaction";
     while (client.ask_api("POST", "/v1/segments/compact?waste=1").status / 100 != 2)
       client.pause();
-    objects_.await_requests(client);
+    if (!objects_.await_requests(client)) return;
     const shard::Keys keys(objects_.shard(), 1);
     const std::string prefix = keys.all();
     const auto rows = cluster_.newest_rows(GroupId(objects_.shard()), prefix);

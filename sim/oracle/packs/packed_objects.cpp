@@ -62,24 +62,36 @@ void PackedObjects::add(DrillClient& client, uint32_t packs) {
   }
 }
 
-void PackedObjects::await_requests(DrillClient& client) {
+bool PackedObjects::await_requests(DrillClient& client) {
+  const bool has_small_drives = std::ranges::any_of(plan_.setups, &NodeSetup::drive_kib);
   for (bool is_busy = true; is_busy;) {
     client.pause();
     const std::string status = client.get_api("/v1/packing");
     steps_.activity = "waits for packs: " + status;
     const boost::json::value fields = boost::json::parse(status);
+    const boost::json::value* const problem = fields.as_object().if_contains("problem");
+    if (has_small_drives && problem != nullptr && problem->as_string().ends_with(" full"))
+      return false;
     is_busy = fields.at("busy_shards") != 0 || fields.at("uncounted_shards") != 0;
   }
+  return true;
 }
 
-void PackedObjects::pack(DrillClient& client) {
+bool PackedObjects::pack(DrillClient& client) {
   change_packing(client, "mode=on&now");
-  await_requests(client);
+  if (!await_requests(client)) return false;
   std::set<std::string> packed;
   for (auto& [pack, names] : members(client))
     packed.merge(names);
   for (const auto& [name, value] : objects_)
     steps_.require(packed.contains(name), name + " is not packed, although no shard is busy");
+  return true;
+}
+
+void PackedObjects::remove_all(DrillClient& client) {
+  steps_.activity = "deletes the small objects";
+  while (!objects_.empty())
+    remove(client, objects_.begin()->first);
 }
 
 void PackedObjects::remove(DrillClient& client, const std::string& name) {

@@ -21,10 +21,12 @@ class PackedObjects {
   // The same, but packing stays as it is. REQUIRES: store() was called.
   void add(DrillClient& client, uint32_t packs);
   // Turns packing on with `now`, and waits for the end of that. No object may then be unpacked.
-  void pack(DrillClient& client);
+  // False, as of the next: small data drives of the plan are full, so packing has to wait.
+  bool pack(DrillClient& client);
   // Waits until no shard works on an operator's request.
-  void await_requests(DrillClient& client);
+  bool await_requests(DrillClient& client);
   void remove(DrillClient& client, const std::string& name);
+  void remove_all(DrillClient& client);
 
   // A name in the shard that has not been returned before: "bucket/key".
   std::string new_name();
