@@ -257,6 +257,13 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
       .error("node", "exits", {{"why", ended.to_string()}});
   slot.join_failed = node.parts().config.joins;
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
+  // A node stores a registry before it shows it, so after a power cut only its disk may have this one.
+  if (ended.message().contains("was removed from its cluster")) {
+    return add_condition([this, number = static_cast<uint32_t>(slot.id.value())](Nodes /*set*/) {
+      return was_removed(number) ? ""
+                                 : fmt::format("node {} wrongly takes itself for removed", number);
+    });
+  }
   const bool refused = ended.is(Code::kRefused) || ended.is(Code::kFailedPrecondition);
   if (slot.unwanted && (refused || ended.ok())) return;
   verdict_.crash(fmt::format("node {} stopped: {}", slot.id.value(), ended.to_string()));
