@@ -86,6 +86,9 @@ RARE = {
     "backup.late_transaction", "buggify.backup.long_cut", "sim.backup_pruned", "sim.prune_interrupted",
     "sim.cut_of_versions_restored", "sim.moment_of_versions_restored", "sim.tier_object_damaged",
     "s3.request_too_skewed", "superblock.repaired", "wal.read_before_written", "wal.unfinished_file_made_again",
+    "buggify.packs.few_fetches", "buggify.packs.member_unreadable", "buggify.packs.pressed",
+    "packs.body_gone_while_packed", "packs.gone_while_read", "packs.source_stays", "packs.write_waits_for_room",
+    "sim.pack_lost", "sim.packing_during_a_move", "sim.packing_on_full_drives",
 }
 
 
