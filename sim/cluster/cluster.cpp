@@ -257,7 +257,8 @@ void Cluster::main(Slot& slot, Runtime& runtime) {
       .error("node", "exits", {{"why", ended.to_string()}});
   slot.join_failed = node.parts().config.joins;
   if (excused(slot, ended.to_string()) || ends_outside(slot)) return;
-  // A node stores a registry before it shows it, so after a power cut only its disk may have this one.
+  // A node stores a registry before it publishes it, so after a power cut no other node may know
+  // of the removal yet.
   if (ended.message().contains("was removed from its cluster")) {
     return add_condition([this, number = static_cast<uint32_t>(slot.id.value())](Nodes /*set*/) {
       return was_removed(number) ? ""

@@ -87,7 +87,7 @@ class ReplicaObserver {
   // Files or entries of the log are about to be removed on the word of the state after `index`, so
   // a restart must not begin with an earlier state.
   virtual void state_relied_on(GroupId /*group*/, LogIndex /*index*/) {}
-  // The node, as the leader, takes it for proven that every voter of `members` has the body durably.
+  // The node, as the leader, has concluded that every voter of `members` has the body durably.
   virtual void all_voters_confirmed(GroupId /*group*/, const shard::LargeBody& /*body*/,
                                     const raft::Membership& /*members*/) {}
   // A damaged value was found in the node's kv.

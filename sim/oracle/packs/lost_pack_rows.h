@@ -9,8 +9,8 @@
 
 namespace drumlin::sim {
 
-// `rows`: of the shard, in generation 1. Returns the first way in which a packed body does not keep
-// its place, or in which the rows contradict each other; "" if there is none.
+// `rows`: of the shard, in generation 1. Returns an error message if salvage changes a member row
+// or leaves inconsistent rows, and otherwise "".
 std::string salvage_without_pack_rows(const kv::View& rows, uint32_t shard, uint64_t applied);
 
 }  // namespace drumlin::sim
