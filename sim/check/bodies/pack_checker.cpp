@@ -78,9 +78,12 @@ std::optional<std::string> PackChecker::copy_on(uint32_t node, const drives::Fil
 }
 
 bool PackChecker::is_excused(uint32_t node, const drives::FileId& id) const {
-  // A replica that has lost its log stores copies in rows for a while, and the rows of a node that
-  // is down cannot be searched.
-  const bool may_hide_rows = !cluster_.takes_part(node);
+  // A replica that is new, or has lost its log or state, stores copies in rows until it learns the
+  // feature level. The rows of a node that is down cannot be searched.
+  const bool may_lack_level = plan_.sync != LogSync::kAlways || plan_.oracle != 0 ||
+                              plan_.old_nodes != 0 || plan_.changes_members() ||
+                              cluster_.diverges();
+  const bool may_hide_rows = may_lack_level && !cluster_.takes_part(node);
   return cluster_.may_have_lost(node, id.path()) ||
          cluster_.may_have_lost(node, std::string(drives::kLabelFile)) || may_hide_rows ||
          has_rows_of(cluster_, node, id);
