@@ -16,17 +16,36 @@ function(drumlin_libraries_of out rooms)
   set(${out} ${rooms} PARENT_SCOPE)
 endfunction()
 
+# Compiles files that have a DRUMLIN_RULE (src/base/rule.h) once more, with the switch, for the simulator alone. These
+# objects come before the room's library on its command line, so the linker leaves the library's own copies out.
+function(drumlin_copy_for_rules target)
+  get_property(counted GLOBAL PROPERTY DRUMLIN_COUNTED_OBJECTS)
+  if($<TARGET_OBJECTS:${target}> IN_LIST counted)
+    # All objects of such a room are linked, and its preset builds only the simulator.
+    target_compile_definitions(${target} PRIVATE DRUMLIN_RULE_SWITCHES)
+  elseif(DRUMLIN_TESTS OR DRUMLIN_SIMULATOR)
+    add_library(${target}_rules OBJECT EXCLUDE_FROM_ALL ${ARGN})
+    target_compile_definitions(${target}_rules PRIVATE DRUMLIN_RULE_SWITCHES)
+    target_link_libraries(${target}_rules PRIVATE ${target})
+    drumlin_use_precompiled(${target}_rules drumlin_headers)
+    set_property(GLOBAL APPEND PROPERTY DRUMLIN_RULE_OBJECTS $<TARGET_OBJECTS:${target}_rules>)
+  endif()
+endfunction()
+
 # drumlin_room(NAME <room> [DEPS <rooms> ...] [LIBS <outside libraries> ...]
 #              [FOLDERS ...] [EXCEPT <files> ...] [ALONE <files> ...] [GENERATED <files> ...]
-#              [COLD | COLD_FOLDERS <sub-folders> ...])
+#              [COLD | COLD_FOLDERS <sub-folders> ...] [RULES all | RULES <files> ...])
 #
 # One room = one static library drumlin_<room>, of all sources below src/<room> or below FOLDERS. DEPS are the rooms
 # it may include: tools/layers.py reads these calls and fails on an include that no call names. A slash in NAME
 # (kv/api) becomes an underscore in the target. ALONE files are in no batch (Batches.cmake). A COLD room runs
 # only at start, in client commands, or for a small share of a simulation, and is optimized less. So are COLD_FOLDERS, which reads and writes of data
-# do not run through; they have a batch of their own.
+# do not run through; they have a batch of their own. RULES: see drumlin_copy_for_rules().
 function(drumlin_room)
-  cmake_parse_arguments(R "COLD" "NAME" "DEPS;LIBS;FOLDERS;EXCEPT;ALONE;GENERATED;COLD_FOLDERS" ${ARGN})
+  cmake_parse_arguments(R "COLD" "NAME" "DEPS;LIBS;FOLDERS;EXCEPT;ALONE;GENERATED;COLD_FOLDERS;RULES" ${ARGN})
+  if(NOT R_RULES STREQUAL all)
+    list(APPEND R_ALONE ${R_RULES})
+  endif()
   drumlin_libraries_of(target ${R_NAME})
   drumlin_libraries_of(deps "${R_DEPS}")
   if(NOT R_FOLDERS)
@@ -48,6 +67,11 @@ function(drumlin_room)
     target_link_libraries(${target} PUBLIC drumlin_flags ${deps} ${R_LIBS})
     drumlin_use_precompiled(${target} drumlin_headers)
     drumlin_count_edges(${target} ${R_NAME})
+    if(R_RULES STREQUAL all)
+      drumlin_copy_for_rules(${target} ${batches})
+    elseif(R_RULES)
+      drumlin_copy_for_rules(${target} ${R_RULES})
+    endif()
     if(R_COLD)
       target_compile_options(${target} PRIVATE ${cold_flags})
     else()

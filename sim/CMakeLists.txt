@@ -18,6 +18,10 @@ foreach(symbol IN ITEMS
   target_link_options(drumlin_sim_rocksdb INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+# The switch for the rules that lessons leave out. Only drumlin-sim links the product's files that obey it.
+drumlin_room(NAME sim/rules COLD FOLDERS rules DEPS base)
+target_compile_definitions(drumlin_sim_rules PRIVATE DRUMLIN_RULE_SWITCHES)
+
 drumlin_room(NAME sim/plan COLD FOLDERS plan DEPS base placement LIBS fmt::fmt)
 
 # Rigs: one part of a node alone.
@@ -42,19 +46,22 @@ drumlin_room(
 
 # A whole cluster with its clients, faults and checkers.
 drumlin_room(
-  NAME sim/run COLD FOLDERS check cluster faults oracle run sites workload
+  NAME sim/run COLD FOLDERS check cluster faults oracle run script sites workload
   DEPS api audit backup base coding drives feed runtime observe raft wal kv/rocksdb bodies/kv bodies/log shard replica salvage placement
-       http auth membership node node/config rpc tls transfer xml sim/runtime sim/rocksdb sim/plan sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
+       http auth membership node node/config rpc tls transfer xml sim/runtime sim/rocksdb sim/plan sim/rules sim/rigs sim/rigs/bodies sim/rigs/raft sim/rigs/semaphore
        sim/rigs/requests sim/rigs/shards sim/rigs/txn sim/rigs/wal
   LIBS fmt::fmt Boost::json)
 drumlin_version_text(drumlin_sim_version sim/run)
 target_link_libraries(drumlin_sim_run PUBLIC drumlin_sim_version_text)
 
-# The page of `explain`, with its parts as literals.
-foreach(file IN ITEMS page.html style.css words.js data.js logs.js causes.js diagram.js schedule.js main.js)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS explain/page/${file})
-  file(READ explain/page/${file} text)
-  string(APPEND page_parts "      PagePart{\"${file}\", R\"~~~~(${text})~~~~\"},\n")
+# The pages of `explain` and `play`, with their parts as literals.
+file(GLOB files CONFIGURE_DEPENDS explain/page/* play/page/*)
+list(FILTER files INCLUDE REGEX "/[a-z_]+\\.(html|css|js)$")
+foreach(file IN LISTS files)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  file(READ ${file} text)
+  get_filename_component(name ${file} NAME)
+  string(APPEND page_parts "      PagePart{\"${name}\", R\"~~~~(${text})~~~~\"},\n")
 endforeach()
 # The comment that begins a header and describes the commands of a rig.
 foreach(file IN ITEMS raft=rigs/raft/commands.h log=rigs/wal/rig.h bodies=rigs/bodies/commands.h permits=rigs/semaphore/rig.h
@@ -96,15 +103,30 @@ configure_file(cli/edges/texts.cpp.in edge_plan_texts.cpp @ONLY)
 drumlin_room(
   NAME sim/cli COLD FOLDERS cli EXCEPT cli/main.cpp
   GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp
-  DEPS base placement sim/explain sim/runtime sim/run sim/plan
+  DEPS base observe placement sim/explain sim/runtime sim/run sim/plan
+  LIBS fmt::fmt Boost::json)
+
+# The lessons, with the functions that they quote.
+set(lessons ${CMAKE_CURRENT_BINARY_DIR}/lessons)
+file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/lessons/*.plan)
+add_custom_command(
+  OUTPUT ${lessons}.cpp
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/play/embed_lessons.py ${lessons}.cpp ${lessons}.d ${files}
+  DEPENDS play/embed_lessons.py ${files}
+  DEPFILE ${lessons}.d)
+drumlin_room(
+  NAME sim/play COLD FOLDERS play
+  GENERATED ${lessons}.cpp
+  DEPS base http sim/cli sim/explain sim/plan
   LIBS fmt::fmt Boost::json)
 
 # Objects with counters come first: of an inline function the linker keeps the first copy.
 get_property(counted GLOBAL PROPERTY DRUMLIN_COUNTED_OBJECTS)
-add_executable(drumlin-sim cli/main.cpp ${counted})
+get_property(with_rule_switches GLOBAL PROPERTY DRUMLIN_RULE_OBJECTS)
+add_executable(drumlin-sim cli/main.cpp ${counted} ${with_rule_switches})
 set_target_properties(drumlin-sim PROPERTIES ENABLE_EXPORTS ON)  # for --mutant
 target_compile_options(drumlin-sim PRIVATE ${DRUMLIN_COLD_FLAGS})
-target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
+target_link_libraries(drumlin-sim PRIVATE drumlin_sim_play drumlin_sim_rocksdb processor_check CLI11::CLI11)
 # As in the daemon. Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
   target_link_libraries(drumlin-sim PRIVATE ${DRUMLIN_JEMALLOC})

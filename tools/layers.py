@@ -168,7 +168,7 @@ def cmake_rooms(text):
     text = re.sub(r"#[^\n]*", lambda m: " " * len(m.group(0)), text)
     for match in _CALL.finditer(text):
         fields = {"NAME": [], "DEPS": [], "LIBS": [], "FOLDERS": [], "EXCEPT": [], "ALONE": [], "GENERATED": [],
-                  "COLD_FOLDERS": []}
+                  "COLD_FOLDERS": [], "RULES": []}
         current = "NAME"
         for word in match.group(1).split():
             if word in fields:

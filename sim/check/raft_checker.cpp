@@ -357,9 +357,13 @@ void RaftChecker::voted(NodeId node, GroupId group, Term term, NodeId vote) {
                             swapped_.contains({node, group});
   if (from_own_log && term < state.term) return;
   if (term < state.term || (term == state.term && state.vote != NodeId() && vote != state.vote)) {
-    verdict_.safety("vote", fmt::format("node {}, shard {}: term {} vote {} after term {} vote {}",
-                                        node.value(), group.value(), term.value(), vote.value(),
-                                        state.term.value(), state.vote.value()));
+    const auto words = [](Term in, NodeId whom) {
+      return fmt::format("term {} and {}", in.value(),
+                         whom == NodeId() ? "no vote" : "a vote for node " + whom.to_string());
+    };
+    verdict_.safety(
+        "vote", fmt::format("node {}, shard {}: has {} on its disk, after it had {}", node.value(),
+                            group.value(), words(term, vote), words(state.term, state.vote)));
   }
   state = {term, vote};
 }
@@ -368,9 +372,12 @@ void RaftChecker::committed(NodeId node, GroupId id, LogIndex index, Term term, 
   Group& group = groups_[id];
   Replica& replica = group.replicas[node];
   if (leading != Term() && term != leading) {
-    verdict_.safety("commit", place(node, id, index) +
-                                  fmt::format(": of term {}, counted by the leader of term {}",
-                                              term.value(), leading.value()));
+    verdict_.safety(
+        "commit",
+        place(node, id, index) +
+            fmt::format(
+                ": is of term {}, but the leader of term {} commits it by counting its copies",
+                term.value(), leading.value()));
   }
   if (index < replica.commit) {
     verdict_.safety("commit",

@@ -15,6 +15,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/text/text.h"
+
 namespace drumlin::sim {
 namespace {
 
@@ -31,6 +33,11 @@ constexpr bool kSanitized = false;
 #endif
 
 constexpr size_t kKeptErrorBytes = 64 << 10;
+
+// A child's output has lines that begin with these, and ends with its report.
+constexpr char kSentLine = '+';
+constexpr char kOwnStepLine = '*';
+int pipe_to_parent = -1;
 
 void limit(int what, uint64_t amount) {
   const rlimit value{amount, amount};
@@ -64,6 +71,7 @@ std::string last_line(std::string_view text) {
 [[noreturn]] void be_child(const Limits& limits, int out, int err, const std::string& replay,
                            const std::function<Report()>& body) {
   dup2(err, STDERR_FILENO);
+  pipe_to_parent = out;
   limit(RLIMIT_CPU, limits.cpu_seconds);
   limit(RLIMIT_CORE, 0);
   if (!kSanitized) limit(RLIMIT_AS, limits.memory_bytes);
@@ -71,6 +79,8 @@ std::string last_line(std::string_view text) {
   int code = kExitResources;
   try {
     const Report report = body();
+    for (const std::string& step : report.own_steps)
+      write_all(out, kOwnStepLine + step + "\n");
     write_all(out, report.to_json(real_seconds() - began_s, replay) + "\n");
     code = report.exit_code();
   } catch (const std::bad_alloc&) {
@@ -142,6 +152,10 @@ int Children::start(uint64_t seed, std::string replay, std::function<Report()> b
   return pid;
 }
 
+void Children::send(std::string_view line) {
+  write_all(pipe_to_parent, fmt::format("{}{}\n", kSentLine, line));
+}
+
 // Reads what the children have written, so that none blocks on a full pipe; waits if there is
 // nothing.
 void Children::pump() {
@@ -171,8 +185,17 @@ ChildResult Children::bury(int pid, Child child, int wait_status) {
   result.id = pid;
   result.seed = child.seed;
   result.errors = std::move(child.err_bytes);
-  if (WIFEXITED(wait_status) && child.out_bytes.ends_with('\n')) {
-    result.line = last_line(child.out_bytes);
+  for (std::string_view rest = child.out_bytes; rest.contains('\n');) {
+    const std::string_view line = take_until(rest, '\n');
+    if (line.starts_with(kSentLine)) {
+      result.sent.emplace_back(line.substr(1));
+    } else if (line.starts_with(kOwnStepLine)) {
+      result.own_steps.emplace_back(line.substr(1));
+    } else {
+      result.line = line;
+    }
+  }
+  if (WIFEXITED(wait_status) && !result.line.empty()) {
     result.exit_code = WEXITSTATUS(wait_status);
     return result;
   }

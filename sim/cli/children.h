@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/run/run.h"
@@ -21,9 +22,11 @@ struct Limits {
 struct ChildResult {
   int id = 0;  // as start() returned it
   uint64_t seed = 0;
-  std::string line;    // JSON, without the newline
-  std::string errors;  // its standard error output
-  int exit_code = 0;   // of drumlin-sim
+  std::string line;                    // JSON, without the newline
+  std::string errors;                  // its standard error output
+  int exit_code = 0;                   // of drumlin-sim
+  std::vector<std::string> own_steps;  // of its report
+  std::vector<std::string> sent;       // by Children::send(), even if the child has crashed since
 };
 
 class Children {
@@ -36,6 +39,8 @@ class Children {
   // Starts a child that executes `body` and reports the result. `replay`: the command for the
   // report. Returns its id, which no other running child has.
   int start(uint64_t seed, std::string replay, std::function<Report()> body);
+  // For the body of a child: passes a text without line feeds to the parent.
+  static void send(std::string_view line);
   size_t running() const { return children_.size(); }
   // Waits until a child has ended. REQUIRES: running() > 0.
   ChildResult wait();

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "sim/cli/summary.h"
 #include "sim/plan/plan.h"
 
 namespace drumlin::sim {
@@ -98,12 +99,21 @@ int verify_corpus(const CorpusOptions& options) {
     if (children.running() == 0) break;
     const ChildResult result = children.wait();
     const Kept& kept = (*corpus)[static_cast<size_t>(result.seed)];
-    std::printf("%s\n", with_origin(result, kept).c_str());
+    if (options.prints_json) {
+      std::printf("%s\n", with_origin(result, kept).c_str());
+    } else if (result.exit_code != kExitHeld) {
+      const std::string command = "drumlin-sim explain " + shell_quoted(kept.path) + " -o run.html";
+      std::printf("%s\n", summary_of(kept.plan, result, {command}).c_str());
+    }
     std::fputs(result.errors.c_str(), stderr);
     held += result.exit_code == kExitHeld;
     worst = graver(worst, result.exit_code);
   }
-  std::printf("{\"summary\":true,\"plans\":%zu,\"held\":%zu}\n", corpus->size(), held);
+  if (options.prints_json) {
+    std::printf("{\"summary\":true,\"plans\":%zu,\"held\":%zu}\n", corpus->size(), held);
+  } else {
+    std::printf("%zu of %zu plans hold.\n", held, corpus->size());
+  }
   return worst;
 }
 

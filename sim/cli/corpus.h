@@ -14,6 +14,7 @@ struct CorpusOptions {
   std::string directory = "scenarios/corpus";
   size_t jobs = 1;
   Limits limits;
+  bool prints_json = true;  // else only the plans that do not hold, and their number
 };
 
 // Runs every *.plan of the directory, and prints a line of JSON for each and a summary. The exit

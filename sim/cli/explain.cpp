@@ -6,12 +6,13 @@
 #include <optional>
 
 #include "sim/cli/failed_schedule.h"
+#include "sim/cli/summary.h"
 #include "sim/explain/page.h"
 
 namespace drumlin::sim {
 
 int explain(const Plan& plan, const std::string& replay, const std::string& out,
-            const Limits& limits) {
+            const Limits& limits, bool prints_json) {
   // Empty until the run has ended, so that an existing page is either complete or from an earlier
   // run.
   const std::string unfinished = out + ".part";
@@ -25,7 +26,7 @@ int explain(const Plan& plan, const std::string& replay, const std::string& out,
     std::optional<Recorder> recorder;
     Plan shown = plan;
     const auto record = [&](uint32_t site) {
-      return run(shown, {.run_observer = &recorder.emplace(shown, site), .observed_site = site});
+      return run(shown, recorder.emplace(shown, site).options());
     };
     Report report = record(0);
     if (!report.schedule.empty() && report.schedule != plan.schedule) {
@@ -33,7 +34,8 @@ int explain(const Plan& plan, const std::string& replay, const std::string& out,
       report = record(0);
     }
     // A page shows one cluster: the one that the violation names.
-    if (!shown.standby.empty() && report.detail.find("site 1") < report.detail.find("site 0"))
+    if (!shown.standby.empty() && shown.script.empty() &&
+        report.detail.find("site 1") < report.detail.find("site 0"))
       record(1);
     file << page_of(*recorder, report, replay);
     std::error_code ignored;
@@ -42,12 +44,14 @@ int explain(const Plan& plan, const std::string& replay, const std::string& out,
   });
   const ChildResult result = children.wait();
   std::fputs(result.errors.c_str(), stderr);
-  std::printf("%s\n", result.line.c_str());
   std::error_code error;
-  if (std::filesystem::file_size(unfinished, error) > 0 && !error) {
-    std::filesystem::rename(unfinished, out, error);
-    if (!error) return result.exit_code;
-  }
+  const bool has_page = std::filesystem::file_size(unfinished, error) > 0 && !error;
+  if (has_page) std::filesystem::rename(unfinished, out, error);
+  std::vector<std::string> next;
+  if (has_page && !error)
+    next.push_back(suggestion("xdg-open " + shell_quoted(out), "shows the page in a browser"));
+  std::fputs((prints_json ? result.line + "\n" : summary_of(plan, result, next)).c_str(), stdout);
+  if (!next.empty()) return result.exit_code;
   std::filesystem::remove(unfinished, error);
   std::fprintf(stderr, "drumlin-sim: no page: %s could not be written, or the run gave no report\n",
                out.c_str());

@@ -10,6 +10,6 @@ namespace drumlin::sim {
 
 // Prints the run's report, and returns its exit code; kExitUsage if `out` cannot be written.
 int explain(const Plan& plan, const std::string& replay, const std::string& out,
-            const Limits& limits);
+            const Limits& limits, bool prints_json);
 
 }  // namespace drumlin::sim

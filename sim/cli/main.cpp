@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -22,10 +22,14 @@
 #include "sim/cli/explain.h"
 #include "sim/cli/merge.h"
 #include "sim/cli/mutant.h"
+#include "sim/cli/plan_file.h"
 #include "sim/cli/shrink.h"
+#include "sim/cli/summary.h"
 #include "sim/cli/swarm.h"
 #include "sim/cli/vary.h"
-#include "sim/oracle/history/steps.h"
+#include "sim/plan/rules.h"
+#include "sim/play/lessons.h"
+#include "sim/play/play.h"
 #include "sim/rocksdb/rocksdb.h"
 #include "sim/run/version.h"
 
@@ -37,13 +41,6 @@ using namespace drumlin::sim;  // NOLINT(google-build-using-namespace)
 int usage_error(const std::string& what) {
   std::fprintf(stderr, "drumlin-sim: %s\n", what.c_str());
   return kExitUsage;
-}
-
-// Reads a plan or a scenario.
-Result<std::string> read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Status(Code::kInvalidArgument, "cannot read " + path);
-  return text_of(std::string(std::istreambuf_iterator<char>(file), {}));
 }
 
 // An option that takes a time, as seconds. `min`: the shortest valid time.
@@ -65,10 +62,17 @@ CLI::Option* add_time(CLI::App& command, const std::string& names, Number& secon
 struct ScenarioFlags {
   std::string file;
   std::vector<std::string> set;
+  std::string without;  // also for a plan
   double duration_s = 0;
   CLI::Option* duration = nullptr;
 
+  void add_without(CLI::App& command) {
+    command.add_option("--without", without, "switch this rule of a lesson off")->type_name("RULE");
+  }
+  std::string without_text() const { return without.empty() ? "" : " --without " + without; }
+
   void add(CLI::App& command) {
+    add_without(command);
     command.add_option("--scenario", file, "mix of operations and faults (scenarios/*.scenario)");
     duration = add_time(command, "--duration", duration_s, "simulated time");
     command.add_option("--set", set, "a setting of the scenario: --set nodes=3")
@@ -88,6 +92,7 @@ struct ScenarioFlags {
         return Status(Code::kInvalidArgument, "--set wants KEY=VALUE, not " + item);
       DRUMLIN_TRY(scenario.set(item.substr(0, equals), item.substr(equals + 1)));
     }
+    if (!without.empty()) DRUMLIN_TRY(scenario.set("without", without));
     if (duration_s > 0) scenario.duration_ms = static_cast<uint32_t>(duration_s * 1000);
     DRUMLIN_TRY(scenario.check());
     return scenario;
@@ -99,7 +104,7 @@ struct ScenarioFlags {
     for (const std::string& item : set)
       out += " --set " + shell_quoted(item);
     if (duration_s > 0) out += " --duration " + duration->as<std::string>();
-    return out;
+    return out + without_text();
   }
 };
 
@@ -119,6 +124,7 @@ struct RunFlags {
   std::string trace_file;
   std::string log_file;
   std::string emit_file;
+  bool prints_json = true;
 };
 
 Report execute(const Plan& plan, const RunFlags& flags) {
@@ -132,9 +138,37 @@ Report execute(const Plan& plan, const RunFlags& flags) {
   return run(plan, options);
 }
 
+// `source`: the arguments that name the plan, such as "--seed 42". Empty if only `run` takes them.
+std::vector<std::string> next_commands(const ChildResult& result, const RunFlags& flags,
+                                       const std::string& source, const std::string& replay) {
+  std::string file = flags.emit_file.empty() ? "" : shell_quoted(flags.emit_file);
+  std::error_code ignored;
+  if (source == shell_quoted(flags.plan_file) && std::filesystem::exists(flags.plan_file, ignored))
+    file = source;
+  std::vector<std::string> next;
+  if (!source.empty() || !file.empty()) {
+    next.push_back(
+        suggestion("drumlin-sim explain " + (source.empty() ? file : source) + " -o run.html",
+                   "shows the run as a page"));
+  }
+  const bool failed = result.exit_code != kExitHeld && result.exit_code != kExitInconclusive;
+  if (failed && !file.empty()) {
+    next.push_back(suggestion("drumlin-sim shrink " + file, "finds a smaller plan that fails"));
+  } else if (failed || next.empty()) {
+    constexpr std::string_view kReplay = "drumlin-sim replay ";
+    const std::string run = replay.starts_with(kReplay)
+                                ? "drumlin-sim run --plan " + replay.substr(kReplay.size())
+                                : replay;
+    next.push_back(suggestion(run + " --emit-plan run.plan", "saves the plan, to shrink it"));
+  } else {
+    next.push_back(suggestion("drumlin-sim play", "lets you break a cluster in a browser"));
+  }
+  return next;
+}
+
 // `seed`: for the report.
-int run_one(const Plan& plan, uint64_t seed, const RunFlags& flags, const std::string& replay,
-            const Limits& limits) {
+int run_one(const Plan& plan, uint64_t seed, const RunFlags& flags, const std::string& source,
+            const std::string& replay, const Limits& limits) {
   if (!flags.emit_file.empty()) {
     std::ofstream file(flags.emit_file);
     file << plan.encode();
@@ -148,18 +182,43 @@ int run_one(const Plan& plan, uint64_t seed, const RunFlags& flags, const std::s
   });
   const ChildResult result = children.wait();
   std::fputs(result.errors.c_str(), stderr);
-  std::printf("%s\n", result.line.c_str());
+  const std::string output =
+      flags.prints_json ? result.line + "\n"
+                        : summary_of(plan, result, next_commands(result, flags, source, replay));
+  std::fputs(output.c_str(), stdout);
   return result.exit_code;
 }
 
-Result<Plan> load_plan(const std::string& path) {
-  DRUMLIN_ASSIGN(const std::string text, read_file(path));
-  auto plan = Plan::decode(text);
+// A file comes before a lesson of the same name.
+const Lesson* lesson_named(const std::string& name) {
+  std::error_code ignored;
+  const auto found = std::ranges::find(lessons(), name, &Lesson::name);
+  return found == lessons().end() || std::filesystem::is_regular_file(name, ignored) ? nullptr
+                                                                                     : &*found;
+}
+
+Result<std::string> text_of_plan(const std::string& name) {
+  if (const Lesson* const lesson = lesson_named(name)) return std::string(lesson->plan);
+  auto text = read_file(name);
+  if (text.ok()) return text;
+  std::vector<std::string> names;
+  for (const Lesson& lesson : lessons())
+    names.emplace_back(lesson.name);
+  return Status(Code::kInvalidArgument,
+                text.status().message() + "; name a plan's file, or a lesson: " + join(names));
+}
+
+// `without`: the rule that the command line switches off; may be empty.
+Result<Plan> load_plan(const std::string& path, const std::string& without) {
+  DRUMLIN_ASSIGN(const std::string text, text_of_plan(path));
+  auto plan = parse_plan(text);
   if (!plan.ok()) return plan.status().with_context(path);
-  for (const std::string& line : plan->history) {
-    if (HistoryStep::parse(line)) continue;
-    return Status(Code::kInvalidArgument,
-                  path + ": \"history " + line + "\" is none of sim/oracle/history/steps.h");
+  if (!without.empty()) {
+    DRUMLIN_TRY(check_rule(without));
+    if (!plan->without.empty() && plan->without != without)
+      return Status(Code::kInvalidArgument,
+                    path + " switches another rule off: remove its line \"without\"");
+    plan->without = without;
   }
   const uint32_t other_work = plan->transfers + plan->revisions + plan->curator_steps +
                               plan->ledger_steps + plan->model_steps + plan->serial_steps;
@@ -184,21 +243,22 @@ int run_command(const RunFlags& flags, const ScenarioFlags& scenario_flags, bool
   }
   const std::string vary_flag = variations.empty() ? "" : " --vary " + flags.vary;
   if (!by_seed) {
-    auto plan = load_plan(flags.plan_file);
+    auto plan = load_plan(flags.plan_file, scenario_flags.without);
     if (!plan.ok()) return usage_error(plan.status().message());
     for (const uint32_t number : variations)
       *plan = vary(*plan, number);
     const std::string command = variations.empty() ? "replay " : "run --plan ";
-    return run_one(*plan, plan->seed, flags,
-                   "drumlin-sim " + command + shell_quoted(flags.plan_file) + vary_flag, limits);
+    const std::string source = shell_quoted(flags.plan_file) + scenario_flags.without_text();
+    return run_one(*plan, plan->seed, flags, variations.empty() ? source : "",
+                   "drumlin-sim " + command + source + vary_flag, limits);
   }
   const auto scenario = scenario_flags.resolve();
   if (!scenario.ok()) return usage_error(scenario.status().message());
   const Plan plan = Origin{flags.seed, variations}.plan(*scenario);
-  return run_one(
-      plan, variations.empty() ? flags.seed : plan.seed, flags,
-      "drumlin-sim run --seed " + std::to_string(flags.seed) + vary_flag + scenario_flags.text(),
-      limits);
+  const std::string source =
+      "--seed " + std::to_string(flags.seed) + vary_flag + scenario_flags.text();
+  return run_one(plan, variations.empty() ? flags.seed : plan.seed, flags,
+                 variations.empty() ? source : "", "drumlin-sim run " + source, limits);
 }
 
 // One subcommand: its flags and its action. Returns the exit code.
@@ -214,13 +274,16 @@ class Command {
     add_time(*app, "--cpu-limit", limits_.cpu_seconds, "CPU time of one run")
         ->default_str(std::to_string(limits_.cpu_seconds) + "s");
   }
+  void add_json() { app->add_flag("--json", json_, "print JSON on a terminal too, not a summary"); }
+  bool prints_json() const { return json_ || isatty(STDOUT_FILENO) != 1; }
   Limits limits_;
+  bool json_ = false;
 };
 
 class RunCommand : public Command {
  public:
   explicit RunCommand(CLI::App& root) {
-    app = root.add_subcommand("run", "one run of a seed or a plan; the last line is its report");
+    app = root.add_subcommand("run", "one run of a seed or a plan");
     seed_ = app->add_option("--seed", flags_.seed, "draw the plan from this seed");
     plan_ = app->add_option("--plan", flags_.plan_file, "run this plan");
     seed_->excludes(plan_);
@@ -233,10 +296,12 @@ class RunCommand : public Command {
     app->add_option("--log", flags_.log_file, "write the nodes' logs to this file")
         ->excludes(app->get_option("--trace"));
     app->add_option("--emit-plan", flags_.emit_file, "write the plan to this file first");
+    add_json();
     add_limits();
   }
   int execute() override {
     if (seed_->empty() && plan_->empty()) return usage_error("run wants --seed or --plan");
+    flags_.prints_json = prints_json();
     return run_command(flags_, scenario_, plan_->empty(), limits_);
   }
 
@@ -251,23 +316,64 @@ class ReplayCommand : public Command {
  public:
   explicit ReplayCommand(CLI::App& root) {
     app = root.add_subcommand("replay", "run a plan again");
-    app->add_option("plan", flags_.plan_file, "the plan's file")->required();
+    app->add_option("plan", flags_.plan_file, "the plan's file, or a lesson's name")->required();
+    scenario_.add_without(*app);
+    add_json();
     app->add_option("--trace", flags_.trace_file, "write every event to this file");
     app->add_option("--log", flags_.log_file, "write the nodes' logs to this file")
         ->excludes(app->get_option("--trace"));
     add_limits();
   }
-  int execute() override { return run_command(flags_, {}, false, limits_); }
+  int execute() override {
+    flags_.prints_json = prints_json();
+    return run_command(flags_, scenario_, false, limits_);
+  }
 
  private:
   RunFlags flags_;
+  ScenarioFlags scenario_;
+};
+
+class PlayCommand : public Command {
+ public:
+  explicit PlayCommand(CLI::App& root) {
+    limits_ = options_.limits;
+    app = root.add_subcommand("play", "break a cluster in a browser, with eight lessons");
+    CLI::Option* plan = app->add_option("plan", name_, "a plan's file, or a lesson's name");
+    CLI::Option* port =
+        app->add_option("--port", options_.port, "on 127.0.0.1; 0: any that is free")
+            ->default_str(std::to_string(kUsualPlayPort));
+    app->add_option("--record", record_, "write the lessons to this page, which needs no server")
+        ->excludes(plan, port);
+    add_limits();
+  }
+  int execute() override {
+    if (!record_.empty()) return record_lessons(record_, limits_);
+    options_.limits = limits_;
+    if (lesson_named(name_) != nullptr) {
+      options_.lesson = name_;
+    } else if (!name_.empty()) {
+      const auto text = text_of_plan(name_);
+      const Status valid =
+          text.ok() ? parse_plan(*text).status().with_context(name_) : text.status();
+      if (!valid.ok()) return usage_error(valid.message());
+      options_.plan = *text;
+    }
+    return play(options_);
+  }
+
+ private:
+  PlayOptions options_;
+  std::string name_;
+  std::string record_;
 };
 
 class ExplainCommand : public Command {
  public:
   explicit ExplainCommand(CLI::App& root) {
     app = root.add_subcommand("explain", "run a plan or seed, and explain the run in an HTML page");
-    plan_ = app->add_option("plan", plan_file_, "the plan's file");
+    plan_ = app->add_option("plan", plan_file_, "the plan's file, or a lesson's name");
+    add_json();
     app->add_option("--seed", seed_, "draw the plan from this seed")->excludes(plan_);
     app->add_option("-o,--out", out_, "the HTML file to write")->required();
     scenario_.add(*app);
@@ -279,15 +385,17 @@ class ExplainCommand : public Command {
     if (plan_->empty() == app->get_option("--seed")->empty())
       return usage_error("explain wants a plan or --seed");
     if (!plan_->empty()) {
-      const auto plan = load_plan(plan_file_);
+      const auto plan = load_plan(plan_file_, scenario_.without);
       if (!plan.ok()) return usage_error(plan.status().message());
-      return explain(*plan, "drumlin-sim replay " + shell_quoted(plan_file_), out_, limits_);
+      return explain(*plan,
+                     "drumlin-sim replay " + shell_quoted(plan_file_) + scenario_.without_text(),
+                     out_, limits_, prints_json());
     }
     const auto scenario = scenario_.resolve();
     if (!scenario.ok()) return usage_error(scenario.status().message());
     return explain(Origin{seed_, {}}.plan(*scenario),
                    "drumlin-sim run --seed " + std::to_string(seed_) + scenario_.text(), out_,
-                   limits_);
+                   limits_, prints_json());
   }
 
  private:
@@ -302,7 +410,8 @@ class SwarmCommand : public Command {
   explicit SwarmCommand(CLI::App& root) {
     options_.jobs = static_cast<size_t>(std::max(1L, sysconf(_SC_NPROCESSORS_ONLN)));
     options_.out = "build/sim-failures";
-    app = root.add_subcommand("swarm", "many seeds; a line of JSON each, a summary last");
+    app = root.add_subcommand("swarm",
+                              "many seeds; a pipe gets a line of JSON for each, and a summary");
     app->add_option("--seeds", seeds_, "A..B, both included");
     for_ = add_time(*app, "--for", for_s_, "run for this long (90s, 8h), from seed A (or 1)");
     app->add_option("--jobs", options_.jobs, "runs at a time")->capture_default_str();
@@ -321,6 +430,7 @@ class SwarmCommand : public Command {
                     "preset coverage: write the best plans for rare edges to this directory");
     app->add_flag("--stop-at-failure", options_.stop_at_failure,
                   "start no run after one has failed");
+    add_json();
     scenario_.add(*app);
     add_limits();
   }
@@ -344,6 +454,7 @@ class SwarmCommand : public Command {
     if (!part_.empty() && !parse_part()) return usage_error("--shard wants I/N with 1 <= I <= N");
     options_.limits = limits_;
     options_.flags = scenario_.text();
+    options_.prints_json = prints_json();
     return swarm(*scenario, options_);
   }
 
@@ -389,12 +500,14 @@ class ShrinkCommand : public Command {
     add_time(*app, "--for", options_.for_s, "time limit of the search")->default_str("60s");
     app->add_option("--jobs", options_.jobs, "runs at a time")->capture_default_str();
     app->add_option("-o,--out", options_.out, "file for the smaller plan (default: PLAN.small)");
+    add_json();
     add_limits();
   }
   int execute() override {
     if (options_.jobs < 1) return usage_error("--jobs wants 1 or more");
     if (options_.out.empty()) options_.out = options_.plan + ".small";
     options_.limits = limits_;
+    options_.prints_json = prints_json();
     return shrink(options_);
   }
 
@@ -437,11 +550,13 @@ class CorpusCommand : public Command {
     verify->add_option("directory", options_.directory, "where the plans are")
         ->capture_default_str();
     verify->add_option("--jobs", options_.jobs, "runs at a time")->capture_default_str();
+    verify->add_flag("--json", json_, "print JSON on a terminal too, not a summary");
     add_time(*verify, "--cpu-limit", options_.limits.cpu_seconds, "CPU time of one run")
         ->default_str(std::to_string(options_.limits.cpu_seconds) + "s");
   }
   int execute() override {
     if (options_.jobs < 1) return usage_error("--jobs wants 1 or more");
+    options_.prints_json = prints_json();
     return verify_corpus(options_);
   }
 
@@ -512,6 +627,7 @@ int main(int argc, char** argv) {
   std::string mutant;
   app.add_option("--mutant", mutant, "run with this planted bug (see tools/mutants)")
       ->type_name("LIBRARY");
+  PlayCommand play_command(app);
   RunCommand run_app(app);
   ReplayCommand replay(app);
   ExplainCommand explain_command(app);
@@ -527,7 +643,7 @@ int main(int argc, char** argv) {
   if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(named).empty()) {
     return usage_error(
         "unknown command \"" + std::string(argv[1]) +
-        "\" (run, replay, explain, swarm, report, shrink, check-determinism, corpus, "
+        "\" (play, run, replay, explain, swarm, report, shrink, check-determinism, corpus, "
         "enumerate, bench-bugs)");
   }
   try {
@@ -542,8 +658,8 @@ int main(int argc, char** argv) {
   const Status fit = self_test();
   if (!fit.ok()) return usage_error(fit.message());
   for (Command* command : std::initializer_list<Command*>{
-           &run_app, &replay, &explain_command, &swarm_command, &report, &shrink_command,
-           &determinism, &corpus, &enumerate_command, &bench}) {
+           &play_command, &run_app, &replay, &explain_command, &swarm_command, &report,
+           &shrink_command, &determinism, &corpus, &enumerate_command, &bench}) {
     if (command->app->parsed()) return command->execute();
   }
   return kExitUsage;

@@ -258,10 +258,10 @@ std::string_view name_of(std::string_view line) {
 
 // Edited as numbers, or part of the budget, or the seed.
 bool is_plain_setting(std::string_view name) {
-  constexpr std::array<std::string_view, 19> kOthers = {
+  constexpr std::array<std::string_view, 21> kOthers = {
       "drumlin-plan", "seed",        "op",      "fault",   "aim",  "hold",     "nodes",
       "shards",       "clients",     "buckets", "users",   "core", "comeback", "survivor",
-      "budget",       "duration_ms", "history", "standby", "step"};
+      "budget",       "duration_ms", "history", "standby", "step", "at",       "without"};
   return std::find(kOthers.begin(), kOthers.end(), name) == kOthers.end();
 }
 
@@ -494,6 +494,8 @@ std::vector<Edit> edits(const Plan& plan, size_t parts) {
   };
   divide(plan.history.size(),
          [](Plan& p, size_t begin, size_t end) { erase_range(p.history, begin, end); });
+  divide(plan.script.size(),
+         [](Plan& p, size_t begin, size_t end) { erase_range(p.script, begin, end); });
   divide(plan.steps.size(),
          [](Plan& p, size_t begin, size_t end) { erase_range(p.steps, begin, end); });
   divide(plan.ops.size(), [](Plan& p, size_t begin, size_t end) {

@@ -18,6 +18,7 @@
 #include "sim/cli/failed_schedule.h"
 #include "sim/cli/fields.h"
 #include "sim/cli/reducer.h"
+#include "sim/cli/summary.h"
 #include "sim/runtime/world.h"
 
 namespace drumlin::sim {
@@ -207,6 +208,20 @@ class Shrinking {
   uint64_t first_events_ = 0;
 };
 
+std::string words_for(const Shrunk& shrunk) {
+  const json::object summary = object_of(shrunk.summary);
+  const auto change = [&](std::string_view what) {
+    const json::object& counts = object_in(summary, what);
+    return fmt::format("{} -> {}", whole_in(counts, "before"), whole_in(counts, "after"));
+  };
+  const std::string plan = shell_quoted(text_in(summary, "plan"));
+  return fmt::format(
+      "After {} runs, {} still fails with {}.\nOperations: {}; faults: {}; events: {}\nNext: {}",
+      whole_in(summary, "runs"), plan, text_in(summary, "class"), change("ops"), change("faults"),
+      change("events"),
+      suggestion(fmt::format("drumlin-sim explain {} -o run.html", plan), "shows what went wrong"));
+}
+
 }  // namespace
 
 Shrunk smallest_plan(const ShrinkOptions& options) {
@@ -221,7 +236,8 @@ int shrink(ShrinkOptions options) {
   options.tell = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
   const Shrunk result = smallest_plan(options);
   if (!result.why.empty()) std::fprintf(stderr, "drumlin-sim: %s\n", result.why.c_str());
-  if (!result.summary.empty()) std::printf("%s\n", result.summary.c_str());
+  if (result.summary.empty()) return result.exit_code;
+  std::printf("%s\n", (options.prints_json ? result.summary : words_for(result)).c_str());
   return result.exit_code;
 }
 

@@ -15,6 +15,7 @@ struct ShrinkOptions {
   double for_s = 60;
   size_t jobs = 1;
   Limits limits;
+  bool prints_json = true;
   bool same_cause = false;                       // also require the same cause_of() (causes.h)
   std::function<void(const std::string&)> tell;  // gets a line for each better plan; may be empty
   std::function<bool()> stop;  // ends the search; polled about every second; may be empty

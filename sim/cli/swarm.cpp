@@ -74,8 +74,9 @@ class Campaign {
     // The page first: Ctrl-C may have ended what reads standard output.
     bool written = write_page();
     written = write_edges() && written;
-    display_.print(tally_.to_json(elapsed_s()));
+    if (options_.prints_json) display_.print(tally_.to_json(elapsed_s()));
     display_.end(tally_, {elapsed_s(), std::nullopt, interrupts_.any() ? "interrupted" : ""});
+    if (!options_.prints_json) suggest_next_commands();
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
       display_.say("drumlin-sim: some of the results could not be written");
       written = false;
@@ -151,7 +152,7 @@ class Campaign {
     const auto* const group = tally_.add(line);
     if (group != nullptr) keep(*group, origin, result.errors, line);
     if (options_.vary > 0) steering_.add(origin, line);
-    display_.print(json::serialize(line));
+    if (options_.prints_json) display_.print(json::serialize(line));
     if (group != nullptr && std::get<0>(group->first) == "fail" && options_.stop_at_failure)
       stopping_ = true;
   }
@@ -206,6 +207,20 @@ class Campaign {
     const bool inconclusive = std::get<0>(key) == "inconclusive";
     display_.say(fmt::format("seed {} {}: {}; again: {}", origin.seed,
                              inconclusive ? "says nothing" : "failed", std::get<1>(key), replay));
+  }
+
+  void suggest_next_commands() {
+    const auto failures = tally_.groups("fail");
+    if (failures.empty()) {
+      display_.print(fmt::format("No run failed; {} passed, and {} said nothing.",
+                                 tally_.count("pass"), tally_.count("inconclusive")));
+    }
+    for (const auto& [key, group] : failures) {
+      const bool shrinks = plans_.contains(*key) && !group->replay.contains(".small");
+      display_.print(fmt::format(
+          "{} failed with {}. Next: {}", with_noun(group->runs, "run"), std::get<1>(*key),
+          shrinks ? "drumlin-sim shrink " + shell_quoted(plans_.at(*key)) : group->replay));
+    }
   }
 
   // Each group gets the same share of the time that is left.

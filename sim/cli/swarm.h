@@ -28,6 +28,7 @@ struct SwarmOptions {
   std::string counters;  // for gcov's data of the runs that are no variations
   std::string keep;      // for the plans whose variations take the most rare edges
   Limits limits;
+  bool prints_json = true;  // else only the progress, the failures and the next command
 };
 
 // Returns the exit code of the gravest outcome. SIGINT, SIGTERM and SIGHUP end it early: runs in

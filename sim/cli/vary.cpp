@@ -187,8 +187,11 @@ Plan vary(const Plan& plan, uint32_t number) {
 }
 
 Plan Origin::plan(const Scenario& scenario) const {
-  std::optional<Plan> stored = edge_plan_for(seed, scenario);
-  Plan out = stored ? std::move(*stored) : generate(seed, scenario);
+  Scenario drawn = scenario;
+  drawn.without.clear();  // or it would not be the default mix any more
+  std::optional<Plan> stored = edge_plan_for(seed, drawn);
+  Plan out = stored ? std::move(*stored) : generate(seed, drawn);
+  out.without = scenario.without;
   for (const uint32_t number : variations)
     out = vary(out, number);
   return out;

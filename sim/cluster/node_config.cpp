@@ -89,7 +89,7 @@ node::Config make_config(const Plan& plan, uint32_t site, uint32_t node) {
   config.wal_spare_files = plan.wal_spares;
   config.write_once_bytes = plan.write_once_bytes;
   config.write_once_percent = plan.write_once_percent;
-  config.moves_replicas = plan.changes_members() || !plan.history.empty();
+  config.moves_replicas = plan.changes_members() || !plan.history.empty() || !plan.script.empty();
   config.wal_sync = plan.sync == LogSync::kAlways     ? "always"
                     : plan.sync == LogSync::kInterval ? "interval"
                                                       : "never";

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "base/check.h"
-
+#include "base/text/text.h"
+#include "shard/placement.h"
 #include "sim/explain/parts.h"
+#include "sim/plan/script.h"
 
 namespace drumlin::sim {
 namespace {
@@ -44,12 +47,39 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
+std::string_view part_named(std::string_view file) {
+  const auto parts = page_parts();
+  const auto found = std::ranges::find(parts, file, &PagePart::file);
+  DRUMLIN_CHECK(found != parts.end(), "no part of a page is named ", file);
+  return found->text;
+}
+
+json::array shards_of_keys(const Plan& plan) {
+  json::array out;
+  for (const std::string_view key : kScriptKeys) {
+    out.push_back(
+        shard::shard_of(fmt::format("~{}", kScriptNamespace), key, plan.shards, plan.shards));
+  }
+  return out;
+}
+
+}  // namespace
+
 std::string data_of(const Recorder& run, const Report& report, const std::string& replay) {
   json::object out;
   out["plan"] = run.plan().encode();
   out["nodes"] = run.nodes();
-  out["shards"] = run.plan().shards;
-  out["clients"] = run.plan().clients;
+  const Plan& plan = run.plan();
+  out["shards"] = plan.shards * (run.shows_both_sites() ? 2 : 1);
+  out["clients"] = plan.clients;
+  out["without"] = plan.without;
+  if (!plan.script.empty()) {
+    out["script"] = json::object{{"length", script_length(plan) / 1us},
+                                 {"nodes", plan.nodes},
+                                 {"shards", plan.shards},
+                                 {"keys", json::array(kScriptKeys.begin(), kScriptKeys.end())},
+                                 {"shardsOfKeys", shards_of_keys(plan)}};
+  }
   out["texts"] = json::array(run.texts.begin(), run.texts.end());
   out["steps"] = numbers(run.steps);
   out["messages"] = numbers(run.messages);
@@ -58,6 +88,10 @@ std::string data_of(const Recorder& run, const Report& report, const std::string
   out["cuts"] = numbers(run.cuts);
   out["requests"] = numbers(run.requests);
   out["notes"] = numbers(run.notes);
+  out["calls"] = numbers(run.calls);
+  out["transactions"] = numbers(run.transactions);
+  out["members"] = numbers(run.members);
+  out["wrongAnswers"] = numbers(run.wrong_answers);
   for (const PagePart& rig : rig_commands()) {
     if (rig.file == run.plan().rig) out["commands"] = rig.text;
   }
@@ -67,26 +101,24 @@ std::string data_of(const Recorder& run, const Report& report, const std::string
                                     {"at", run.violation->at}};
   }
   // The report is a JSON object already.
-  return escaped(R"({"report":)" + report.to_json(0, replay) + "," +
-                 json::serialize(out).substr(1));
+  return R"({"report":)" + report.to_json(0, replay) + "," + json::serialize(out).substr(1);
 }
 
-void put_in(std::string& page, std::string_view place, std::string_view what) {
-  const size_t at = page.find(place);
-  DRUMLIN_CHECK(at != std::string::npos, "the page has no ", place);
-  page.replace(at, place.size(), what);
+std::string assembled(std::string_view html, const std::string& data) {
+  std::string page;
+  for (const std::string_view line : split(part_named(html), '\n')) {
+    if (line.starts_with("/* ") && line.ends_with(" */")) {
+      page += part_named(line.substr(3, line.size() - 6));
+    } else {
+      page.append(line).append("\n");
+    }
+  }
+  constexpr std::string_view kPlaceOfData = "/* data */";
+  return page.replace(page.find(kPlaceOfData), kPlaceOfData.size(), escaped(data));
 }
-
-}  // namespace
 
 std::string page_of(const Recorder& run, const Report& report, const std::string& replay) {
-  const auto parts = page_parts();
-  std::string page(parts.front().text);
-  for (const PagePart& part : parts.subspan(1))
-    put_in(page, fmt::format("/* {} */", part.file), part.text);
-  // Substituted last, since the data could contain other placeholders.
-  put_in(page, "/* data */", data_of(run, report, replay));
-  return page;
+  return assembled("page.html", data_of(run, report, replay));
 }
 
 }  // namespace drumlin::sim

@@ -1,4 +1,4 @@
-// The files of sim/explain/page as text: CMake writes parts.cpp from them.
+// The files of sim/explain/page and sim/play/page as text: CMake writes parts.cpp from them.
 #pragma once
 
 #include <span>
@@ -10,7 +10,7 @@ struct PagePart {
   std::string_view file;
   std::string_view text;
 };
-// The HTML template comes first; it names the places of the other parts.
+// The HTML templates name the places of the other parts.
 std::span<const PagePart> page_parts();
 // The help text of each rig's commands (sim/rigs/rig.h). `file` is the rig's name.
 std::span<const PagePart> rig_commands();

@@ -7,8 +7,10 @@
 #include "shard/command.h"
 #include "shard/placement.h"
 #include "sim/explain/schedule_recorder.h"
+#include "sim/explain/transaction_recorder.h"
 #include "sim/explain/words.h"
 #include "sim/oracle/history/steps.h"
+#include "sim/plan/script.h"
 #include "sim/rigs/raft/schedule.h"
 #include "sim/workload/keys.h"
 
@@ -44,7 +46,27 @@ void Recorder::on_event(std::string_view line) {
   schedule_->event(line);
 }
 
+RunOptions Recorder::options() {
+  RunOptions out{.run_observer = this, .observed_site = site_, .only_warnings = true};
+  if (!plan_.script.empty())
+    out.log = [this](observe::Level /*level*/, std::string_view line) { on_log(line); };
+  return out;
+}
+
+int64_t Recorder::node_number(uint32_t site, uint64_t node) const {
+  return number(node) + (site == 1 && shows_both_sites() ? plan_.nodes : 0);
+}
+
+int64_t Recorder::shard_number(uint32_t site, uint64_t shard) const {
+  return number(shard) + (site == 1 && shows_both_sites() ? plan_.shards : 0);
+}
+
 size_t Recorder::nodes() const {
+  if (shows_both_sites()) return plan_.nodes + plan_.standby[0].nodes;
+  if (!plan_.script.empty()) {
+    const auto added = std::ranges::count(actions_of(plan_), Action::Verb::kAdd, &Action::verb);
+    return plan_.nodes + static_cast<size_t>(added);
+  }
   if (site_ == 1) return plan_.standby.at(0).nodes;
   if (plan_.schedule.empty()) return std::max(plan_.nodes, last_joiner(plan_.history));
   return plan_.rig == raft::sim::kRig.name ? raft::sim::nodes_of(plan_.schedule) : 1;
@@ -69,11 +91,23 @@ void Recorder::note(uint64_t node, std::string_view words) {
 
 void Recorder::on_begin(World& world, Cluster& cluster) {
   world_ = &world;
-  if (!plan_.standby.empty()) note(0, fmt::format("these are the nodes of site {}", site_));
-  cluster.replica_events().listen([this](const ReplicaEvent& event) { happened(event); });
-  cluster.on_exit([this, &cluster](uint32_t node, Exit how) {
-    ended(node, how, cluster.machine(node).halt_reason());
+  if (!plan_.standby.empty() && !shows_both_sites())
+    note(0, fmt::format("these are the nodes of site {}", site_));
+  const uint32_t site = cluster.site();
+  cluster.replica_events().listen([this, &cluster, site](ReplicaEvent event) {
+    if (event.what == ReplicaEvent::What::kApplied) note_members(cluster, event.group);
+    const auto renumbered = [&](NodeId id) {
+      return id == NodeId() ? id : NodeId(static_cast<uint64_t>(node_number(site, id.value())));
+    };
+    event.node = renumbered(event.node);
+    event.peer = renumbered(event.peer);
+    event.group = GroupId(static_cast<uint64_t>(shard_number(site, event.group.value())));
+    happened(event);
   });
+  cluster.on_exit([this, &cluster, site](uint32_t node, Exit how) {
+    ended(static_cast<uint32_t>(node_number(site, node)), how, cluster.machine(node).halt_reason());
+  });
+  of_transactions_.push_back(std::make_unique<TransactionRecorder>(*this, cluster));
   world.trace().listen([this](const Trace::Entry& entry) { traced(entry); });
 }
 
@@ -82,6 +116,10 @@ void Recorder::on_phase(std::string_view phase) {
   over_ = over_ || violation.has_value();
   if (over_) return;
   note(0, phase);
+}
+
+void Recorder::on_own_step(std::string_view words) {
+  if (!over_) note(0, fmt::format("the simulator {}", words));
 }
 
 void Recorder::on_fault(const Fault& fault) {
@@ -127,6 +165,7 @@ void Recorder::on_request(uint32_t client, const Op& op, uint32_t node) {
 void Recorder::on_response(uint32_t client, const S3Answer& answer) {
   if (over_ || site_ != 0) return;
   const size_t row = asked_.at(client);
+  asked_.erase(client);
   requests.cell(row, 1) = now() - requests.cell(row, 0);
   requests.cell(row, 6) = answer.status;
   requests.cell(row, 7) = number(answer.version);
@@ -182,6 +221,19 @@ void Recorder::step(const ReplicaEvent& event, Step what, int64_t extra) {
              extra});
 }
 
+void Recorder::note_members(const Cluster& cluster, GroupId group) {
+  const raft::Membership& committed = cluster.raft().members(group);
+  std::pair<int64_t, int64_t> sets;
+  for (const NodeId node : committed.all()) {
+    const int64_t bit = int64_t{1} << (node_number(cluster.site(), node.value()) - 1);
+    sets.first |= committed.votes(node) ? bit : 0;
+    sets.second |= bit;
+  }
+  const int64_t shard = shard_number(cluster.site(), group.value());
+  if (std::exchange(members_[shard], sets) != sets && !over_)
+    members.add({now(), shard, sets.first, sets.second});
+}
+
 // A log is recorded as runs of entries with the same term.
 void Recorder::began(const ReplicaEvent& event) {
   const raft::Log& log = *event.log;
@@ -232,18 +284,18 @@ auto identity(const raft::Message& m) {
 
 void Recorder::sent(const ReplicaEvent& event) {
   const raft::Message& m = *event.message;
-  auto& flying = in_flight_[{event.node, m.to, event.group}];
+  auto& flying = in_flight_[{event.node, event.peer, event.group}];
   if (flying.size() == kMaxFlying) flying.pop_front();
   flying.push_back({identity(m), messages.rows()});
   messages.add({now(), -1, number(event.group.value()),
                 static_cast<int64_t>(m.type) * 2 + (m.reject ? 1 : 0), number(event.node.value()),
-                number(m.to.value()), number(m.term.value()), number(m.index.value()),
+                number(event.peer.value()), number(m.term.value()), number(m.index.value()),
                 number(m.entries.size())});
 }
 
 void Recorder::arrived(const ReplicaEvent& event) {
   const raft::Message& m = *event.message;
-  auto& flying = in_flight_[{m.from, event.node, event.group}];
+  auto& flying = in_flight_[{event.peer, event.node, event.group}];
   const auto it = std::find_if(flying.begin(), flying.end(),
                                [&](const InFlight& f) { return f.sent == identity(m); });
   if (it == flying.end()) return;  // a repeated frame
@@ -257,15 +309,18 @@ void Recorder::traced(const Trace::Entry& entry) {
   if (entry.kind == "operator" && entry.text.starts_with("step ")) return note(0, entry.text);
   if (entry.kind == "rot") {
     const auto machine = static_cast<uint32_t>(entry.a);
-    if (site_of_machine(machine) == site_)
+    if (shows(site_of_machine(machine)))
       note(node_on_machine(machine), "a bit of " + shortened(entry.text) + " has flipped");
   }
-  if (site_of_machine(entry.machine) != site_) return;
-  const uint32_t node = node_on_machine(entry.machine);
-  if (entry.kind == "raft.role") {
+  const uint32_t site = site_of_machine(entry.machine);
+  if (!shows(site)) return;
+  const auto node = static_cast<uint32_t>(node_number(site, node_on_machine(entry.machine)));
+  if (entry.kind.starts_with("router.")) {
+    traced_call(entry, site, node);
+  } else if (entry.kind == "raft.role") {
     ReplicaEvent at;
     at.node = NodeId(node);
-    at.group = GroupId(entry.a);
+    at.group = GroupId(static_cast<uint64_t>(shard_number(site, entry.a)));
     at.term = terms_[{at.node, at.group}];
     step(at, Step::kRole, number(entry.b));
   } else if (entry.kind == "boot") {
@@ -280,10 +335,33 @@ void Recorder::traced(const Trace::Entry& entry) {
 void Recorder::traced_network(const Trace::Entry& entry) {
   if (entry.kind == "net.heal" && entry.b == site_) cuts.add({now(), 0, 0, 0});
   if (entry.kind != "net.block" && entry.kind != "net.unblock") return;
-  const uint64_t from = entry.a - machine_number(site_, 0);
-  const uint64_t to = entry.b - machine_number(site_, 0);
-  if (std::max(from, to) > nodes()) return;  // a client, an old address, or the other site
-  cuts.add({now(), number(from), number(to), entry.kind == "net.block" ? 1 : 0});
+  // 0 for a client, an old address, or the other site.
+  const auto node_of = [this](uint64_t tag) {
+    const auto machine = static_cast<uint32_t>(tag);
+    const uint32_t site = site_of_machine(machine);
+    const int64_t node = node_number(site, node_on_machine(machine));
+    return shows(site) && std::cmp_less_equal(node, nodes()) ? node : 0;
+  };
+  if (node_of(entry.a) == 0 || node_of(entry.b) == 0) return;
+  cuts.add({now(), node_of(entry.a), node_of(entry.b), entry.kind == "net.block" ? 1 : 0});
+}
+
+// The events of TracedCall in router/shard_client.cpp. Nodes read for themselves all the time, so
+// reads count only while a client waits at the node.
+void Recorder::traced_call(const Trace::Entry& entry, uint32_t site, int64_t node) {
+  const std::tuple key(entry.machine, entry.a, entry.b);
+  if (entry.kind == "router.reply") {
+    const auto open = open_calls_.extract(key);
+    if (open.empty()) return;
+    calls.cell(open.mapped(), 1) = now() - calls.cell(open.mapped(), 0);
+    calls.cell(open.mapped(), 6) = text(entry.text);
+    return;
+  }
+  const auto waits_here = [&](const auto& each) { return requests.cell(each.second, 3) == node; };
+  if (entry.text == "read" && std::ranges::none_of(asked_, waits_here)) return;
+  open_calls_.emplace(key, calls.rows());
+  calls.add({now(), -1, shard_number(site, entry.a & UINT32_MAX), node,
+             node_number(site, entry.a >> 32U), text(entry.text), text("")});
 }
 
 void Recorder::ended(uint32_t node, Exit how, std::string_view reason) {

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/run/run_observer.h"
+#include "sim/run/run.h"
 
 namespace drumlin::sim {
 
@@ -50,10 +50,12 @@ enum class Step : uint8_t {
 };
 
 class ScheduleRecorder;
+class TransactionRecorder;
 
 class Recorder : public RunObserver {
  public:
-  // `site`: the cluster that it is told of.
+  // `site`: the cluster that it is told of. With a script it is told of both, and the nodes and
+  // shards of the standby get the numbers after those of the primary.
   explicit Recorder(const Plan& plan, uint32_t site = 0);
   ~Recorder() override;
 
@@ -64,13 +66,28 @@ class Recorder : public RunObserver {
   void on_request(uint32_t client, const Op& op, uint32_t node) override;
   void on_response(uint32_t client, const S3Answer& answer) override;
   void on_violation() override;
+  void on_own_step(std::string_view words) override;
+
+  // Only for plans with a script, in script_recording.cpp.
+  void on_action(std::string_view verb, uint32_t node, Duration length,
+                 std::string_view words) override;
+  void on_script_request(uint32_t node, std::string_view words) override;
+  void on_script_answer(size_t request, int status, std::string_view words,
+                        std::string_view wrong) override;
 
   // Only for plans with a schedule.
   void on_raft_cluster(raft::sim::Cluster& cores) override;
   void on_command(std::string_view line) override;
   void on_event(std::string_view line) override;
 
+  // Those of a run that it records.
+  RunOptions options();
+
   const Plan& plan() const { return plan_; }
+  int64_t now() const;
+  bool is_over() const { return over_; }
+  bool shows_both_sites() const { return !plan_.script.empty() && !plan_.standby.empty(); }
+  int64_t shard_number(uint32_t site, uint64_t shard) const;
   size_t nodes() const;                  // also if the plan only has a schedule
   int64_t text(std::string_view words);  // interns into `texts`; returns the index
   // at, node, shard, Step, index, term, extra
@@ -90,6 +107,16 @@ class Recorder : public RunObserver {
   Table requests{9};
   // at, node (0: the run), text
   Table notes{3};
+  // What a node asks of a shard's leader: at, time until the reply (-1: none), shard, from, to, text
+  // of the command's kind, text of the reply's code
+  Table calls{7};
+  // Each change of a transaction in a shard: at, shard, and the texts of its id, its state, its
+  // writes (only at first), and the keys that it has locked now
+  Table transactions{6};
+  // The committed members, whenever they change: at, shard, bit sets of the voters and of all
+  Table members{4};
+  // at, row of the request, text
+  Table wrong_answers{3};
   std::vector<std::string> texts;
   // Numbers of steps, messages and microseconds at the violation.
   struct Violation {
@@ -107,10 +134,13 @@ class Recorder : public RunObserver {
     size_t row = 0;
   };
 
-  int64_t now() const;
+  int64_t node_number(uint32_t site, uint64_t node) const;
+  bool shows(uint32_t site) const { return site == site_ || shows_both_sites(); }
+  void on_log(std::string_view line);
   void note(uint64_t node, std::string_view words);
   void happened(const ReplicaEvent& event);
   void step(const ReplicaEvent& event, Step what, int64_t extra = 0);
+  void note_members(const Cluster& cluster, GroupId group);
   void began(const ReplicaEvent& event);
   void appended(const ReplicaEvent& event);
   std::string words_for(GroupId group, const raft::Entry& entry);
@@ -118,19 +148,25 @@ class Recorder : public RunObserver {
   void arrived(const ReplicaEvent& event);
   void traced(const Trace::Entry& entry);
   void traced_network(const Trace::Entry& entry);
+  void traced_call(const Trace::Entry& entry, uint32_t site, int64_t node);
   void ended(uint32_t node, Exit how, std::string_view reason);
 
   const Plan& plan_;
   const uint32_t site_;
   const World* world_ = nullptr;
   std::unique_ptr<ScheduleRecorder> schedule_;
+  std::vector<std::unique_ptr<TransactionRecorder>> of_transactions_;
   bool over_ = false;  // later events are irrelevant to the violation
   std::map<std::string, int64_t, std::less<>> numbers_;  // of the texts
   std::map<std::pair<NodeId, GroupId>, Term> terms_;     // newest known
   std::map<std::tuple<NodeId, NodeId, GroupId>, std::deque<InFlight>> in_flight_;
   // The first entry of each proposal: by shard, and the node, boot and number of its session.
   std::map<std::tuple<GroupId, uint64_t, uint64_t, uint64_t>, LogIndex> proposals_;
-  std::map<uint32_t, size_t> asked_;  // by client: the row of its request
+  std::map<int64_t, std::pair<int64_t, int64_t>> members_;        // the last row of each shard
+  std::map<std::pair<int64_t, int64_t>, int64_t> next_warnings_;  // times, by node and text
+  std::map<uint32_t, size_t> asked_;  // by client: the row of its open request
+  // The rows of open calls, by their machine and the two numbers of their trace events.
+  std::multimap<std::tuple<uint32_t, uint64_t, uint64_t>, size_t> open_calls_;
 };
 
 }  // namespace drumlin::sim

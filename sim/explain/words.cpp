@@ -5,6 +5,7 @@
 #include <array>
 
 #include "raft/membership.h"
+#include "sim/plan/script.h"
 
 namespace drumlin::sim {
 namespace {
@@ -116,9 +117,23 @@ constexpr std::array<std::string_view, shard::Payload::kCount> kNames = {
 };
 static_assert(!kNames.back().empty(), "every kind of command needs a name");
 
+// The values of a script are short numbers, which a reader wants to see.
+bool is_of_script(std::string_view bucket) {
+  return bucket.starts_with('~') && bucket.substr(1) == kScriptNamespace;
+}
+
 template <typename Command>
 std::string object_of(const Command& c) {
-  if constexpr (requires { c.bucket, c.key; }) {
+  if constexpr (requires { c.bucket, c.key, std::string_view(c.body); }) {
+    if (is_of_script(c.bucket)) return fmt::format(" {} = {}", c.key, shortened(c.body));
+  }
+  if constexpr (std::is_same_v<Command, shard::Prepare> || std::is_same_v<Command, shard::Batch>) {
+    return ": " + operation_words(c.operations);
+  } else if constexpr (std::is_same_v<Command, shard::Decide>) {
+    return c.commit ? ": commit" : c.withdraws ? ": abort" : ": a question";
+  } else if constexpr (std::is_same_v<Command, shard::Finish>) {
+    return c.commit ? ": commit" : ": abort";
+  } else if constexpr (requires { c.bucket, c.key; }) {
     return fmt::format(" {}/{}", c.bucket, shortened(c.key));
   } else if constexpr (requires { c.bucket; }) {
     return " " + c.bucket;
@@ -153,6 +168,20 @@ std::string shortened(std::string_view text) {
   while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80)
     --end;
   return std::string(text.substr(0, end)) + "...";
+}
+
+std::string operation_words(const std::vector<shard::Operation>& operations) {
+  std::string out;
+  for (const shard::Operation& op : operations) {
+    if (out.size() > kMaxBytes) break;
+    out += (out.empty() ? "" : ", ") + (op.range ? "a range" : op.key);
+    if (op.add) {
+      out += fmt::format(" {}{}", op.add->amount.starts_with('-') ? "" : "+", op.add->amount);
+    } else if (op.kind == shard::Operation::Kind::kPut && is_of_script(op.bucket)) {
+      out += fmt::format(" = {}", op.body);
+    }
+  }
+  return shortened(out);
 }
 
 CommandSummary summarize(const raft::Entry& entry) {

@@ -26,8 +26,9 @@ bool MessageHolds::strike(const Fault& fault) {
   world_.counters().injected("hold_messages");
   holds_.push_back({NodeId(fault.a), held_kind(fault.b), std::chrono::milliseconds(fault.d),
                     world_.now() + std::chrono::milliseconds(fault.c)});
-  world_.chaos().set_delays(
-      [this](NodeId sender, MessageKind kind) { return delay_of(sender, kind); }, site_);
+  world_.chaos().set_delays([this](NodeId sender, NodeId /*receiver*/,
+                                   MessageKind kind) { return delay_of(sender, kind); },
+                            site_);
   return true;
 }
 

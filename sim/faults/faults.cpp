@@ -213,6 +213,7 @@ void FaultDriver::heal(Cluster::Nodes core) {
       others.push_back(cluster_.machine(n).ip());
     } else if (fate.chance(1, 2)) {
       cut_off.push_back(cluster_.machine(n).ip());
+      isolated_ |= 1U << (n - 1);
     } else {
       cut_power(1u << (n - 1));
     }

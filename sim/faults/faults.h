@@ -31,12 +31,18 @@ class FaultDriver {
   LivenessTracker& liveness() { return liveness_; }
   // Schedules all faults, counted from now.
   void schedule();
+  // Causes one fault now, whatever its time.
+  void strike(const Fault& fault);
   // A fiber of this cluster is about to be held.
   void held(const Holds::Hold& hold, HoldRule::Then then);
   // Ends lasting faults: partitions, weather, armed crashes. The core runs again; the other nodes
   // have no power, or are isolated, until bring_back().
   void heal(Cluster::Nodes core);
   void bring_back();
+  // The nodes outside the core that heal() has left running.
+  Cluster::Nodes isolated() const { return isolated_; }
+  // Why swaps of disks were left out, in words.
+  const std::vector<std::string>& skipped_swaps() const { return swaps_.skipped(); }
   // Whether the operator has stopped changing the cluster.
   bool commands_done() const { return membership_.done() && drives_.done() && uneven_.done(); }
   // As EnvironmentFaults's.
@@ -51,7 +57,6 @@ class FaultDriver {
   void start(Cluster::Nodes set);
 
  private:
-  void strike(const Fault& fault);
   void carry_out(const Fault& fault);
   void arm(const Fault& fault);
   void exited(uint32_t node, Exit how);
@@ -80,6 +85,7 @@ class FaultDriver {
   Rng supervisor_;
   std::map<uint32_t, uint32_t> refused_;  // number of starts that a damaged node has refused
   Cluster::Nodes outside_ = 0;            // nodes that are dead or isolated
+  Cluster::Nodes isolated_ = 0;
   bool one_way_ = false;
   uint64_t felt_before_ = 0;  // effective partitions when the last one-way partition began
   bool healed_ = false;

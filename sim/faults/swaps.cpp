@@ -54,13 +54,25 @@ void DiskSwaps::take_image(uint32_t node) {
   world_.event(nullptr, "image", node, life->boot, std::to_string(life->lsn));
 }
 
+std::string DiskSwaps::why_not(const Fault& fault) const {
+  if (struck_ != 0 && struck_ != fault.a)
+    return fmt::format("node {} has lost its disk, and a second loss may not be survived", struck_);
+  // Other nodes would accept the fresh disk of a node that not all of them have met.
+  if (fault.kind == FaultKind::kReplace && !cluster_.life(fault.a))
+    return "the node was down, damaged, or not yet admitted";
+  if (fault.kind == FaultKind::kNewDisk && !cluster_.takes_part(fault.a))
+    return "the node was down, or not yet admitted";
+  if (fault.kind == FaultKind::kRollback && !images_.contains(fault.a))
+    return "no fault `image` had copied the disk";
+  return {};
+}
+
 void DiskSwaps::take_down(const Fault& fault) {
   world_.counters().injected(name_of(fault.kind));
-  if (struck_ != 0 && struck_ != fault.a) return;
-  // Other nodes would accept the fresh disk of a node that not all of them have met.
-  if (fault.kind == FaultKind::kReplace && !cluster_.life(fault.a)) return;
-  if (fault.kind == FaultKind::kNewDisk && !cluster_.takes_part(fault.a)) return;
-  if (fault.kind == FaultKind::kRollback && !images_.contains(fault.a)) return;
+  if (const std::string why = why_not(fault); !why.empty()) {
+    skipped_.push_back(fmt::format("`{}` of node {}: {}", name_of(fault.kind), fault.a, why));
+    return;
+  }
   cluster_.machine(fault.a).kill();
   const auto down = std::chrono::milliseconds(std::max<int64_t>(1, fault.b));
   world_.at(world_.now() + down, [this, node = fault.a, kind = fault.kind] { swap(node, kind); });
@@ -92,6 +104,9 @@ void DiskSwaps::plug_in(uint32_t node, FaultKind kind) {
     cluster_.raft().swapped(NodeId(node));
     ordered_ = false;
     if (kind == FaultKind::kNewDisk) order_replacement(node, 0);
+  } else if (struck_ != 0 && struck_ != node) {
+    skipped_.push_back(fmt::format("`{}` of node {}: {}", name_of(kind), node,
+                                   why_not({.kind = kind, .a = node})));
   }
   cluster_.boot(node);
 }

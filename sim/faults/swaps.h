@@ -10,6 +10,8 @@
 #pragma once
 
 #include <map>
+#include <string>
+#include <vector>
 
 #include "sim/cluster/cluster.h"
 #include "sim/plan/plan.h"
@@ -25,6 +27,8 @@ class DiskSwaps {
   bool strike(const Fault& fault);
   // Cancels pending swaps; a node that is down for one starts with its present disk.
   void end();
+  // Why faults were left out, in words.
+  const std::vector<std::string>& skipped() const { return skipped_; }
 
  private:
   struct Image {
@@ -32,6 +36,7 @@ class DiskSwaps {
     Cluster::Life life;
   };
   void take_image(uint32_t node);
+  std::string why_not(const Fault& fault) const;
   void take_down(const Fault& fault);
   void swap(uint32_t node, FaultKind kind);
   void plug_in(uint32_t node, FaultKind kind);
@@ -41,6 +46,7 @@ class DiskSwaps {
   World& world_;
   Cluster& cluster_;
   std::map<uint32_t, Image> images_;
+  std::vector<std::string> skipped_;
   bool ordered_ = false;      // the others have agreed to the new disk
   uint32_t struck_ = 0;       // the node with another disk; 0: none
   uint32_t rolled_back_ = 0;  // the same, if that is an old copy

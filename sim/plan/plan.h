@@ -357,7 +357,8 @@ struct Plan {
   // Losses, replacements and returns of machines under load: see sim/oracle/history/steps.h.
   std::vector<std::string> history;
   // Bit set: the nodes that run at the end, with a majority of the voters of every shard. The
-  // others stay dead or isolated. 0: all but one drawn from the seed (of three or more).
+  // others stay dead or isolated. 0: all but one drawn from the seed, if there are three or more,
+  // no fault destroys data, and the members stay the same. A refused disk is never in the core.
   uint32_t core = 0;
   uint32_t comeback = 1;  // 1: the others return after that, and progress is required again
   // The only node that keeps its disk at the very end: it creates a new cluster with the others
@@ -428,6 +429,9 @@ struct Plan {
   uint32_t host_schedules = 0;
   std::string rig;
   std::vector<std::string> schedule;
+  // The "at" lines without that word: see script.h. They take the place of operations and faults.
+  std::vector<std::string> script;
+  std::string without;  // the rule of rules.h that is switched off; empty: none
   bool operator==(const Plan&) const = default;
 
   // Whether the clients of sim/sites work. Without `ops` they are the only ones.
@@ -535,6 +539,7 @@ struct Scenario {
 
   // Percentage of seeds that vary a plan of scenarios/edges instead (sim/cli/edge_plans.h).
   uint32_t edge_plans = kDrawn;  // kDrawn: some in the default mix, none in any other
+  std::string without;           // as in Plan; it changes nothing else of a seed's plan
   bool operator==(const Scenario&) const = default;
 
   // One "key = value" of a scenario file or of --set. kInvalidArgument.

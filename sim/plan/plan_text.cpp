@@ -10,6 +10,8 @@
 #include "sim/plan/old_schedules.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/plan_limits.h"
+#include "sim/plan/rules.h"
+#include "sim/plan/script.h"
 #include "sim/plan/site_steps.h"
 
 namespace drumlin::sim {
@@ -393,6 +395,10 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
   }
   if (w.size() != 2) return false;
   if (w[0] == "seed") return number(w[1], plan.seed);
+  if (w[0] == "without" && plan.without.empty()) {
+    plan.without = w[1];
+    return true;
+  }
   if (w[0] == "kv") return value_of(engine_names(), w[1], plan.kv);
   if (w[0] == "sync") return value_of(sync_names(), w[1], plan.sync);
   for (const PlanNumber& n : kPlanNumbers) {
@@ -402,6 +408,7 @@ bool parse_line(const std::vector<std::string_view>& w, Plan& plan) {
 }
 
 std::string_view form_of(std::string_view first_word) {
+  if (first_word == "without") return ": a plan switches at most one rule off";
   if (first_word == "step") return ": sim/plan/site_steps.h lists the steps";
   if (first_word == "standby")
     return ": a standby takes only the settings and faults of a cluster, and has the first's "
@@ -427,6 +434,7 @@ std::string Plan::encode() const {
   for (const PlanNumber& n : kPlanNumbers)
     out += fmt::format("{} {}\n", n.name, this->*n.field);
   out += fmt::format("kv {}\nsync {}\n", name_of(engine_names(), kv), name_of(sync_names(), sync));
+  if (!without.empty()) out += fmt::format("without {}\n", without);
   if (!setups.empty()) out += "# setup node zone drives drive_kib [host]\n";
   for (const NodeSetup& s : setups) {
     out += fmt::format("setup {} {} {} {}", s.node, s.zone, s.drives, s.drive_kib);
@@ -461,6 +469,8 @@ std::string Plan::encode() const {
     out += standby_lines(second);
   for (const std::string& step : steps)
     out += fmt::format("step {}\n", step);
+  for (const std::string& line : script)
+    out += fmt::format("at {}\n", line);
   if (!schedule.empty()) out += fmt::format("# {} command\n", rig);
   for (const std::string& command : schedule)
     out += fmt::format("{} {}\n", rig, command);
@@ -504,6 +514,10 @@ Result<Plan> Plan::decode(std::string_view text) {
         command.remove_suffix(1);
       plan.rig = words[0];
       plan.schedule.emplace_back(command);
+    } else if (words[0] == "at") {
+      plan.script.push_back(fmt::format("{}", fmt::join(words.begin() + 1, words.end(), " ")));
+      const auto action = Action::parse(plan.script.back());
+      if (!action.ok()) return action.status().with_context(fmt::format("line {}", line_number));
     } else if (!parse_line(words, plan)) {
       return Status(Code::kInvalidArgument,
                     fmt::format("line {} is not understood{}", line_number, form_of(words[0])));
@@ -513,6 +527,8 @@ Result<Plan> Plan::decode(std::string_view text) {
   if (plan.rig == "sites") {
     DRUMLIN_ASSIGN(plan, convert_old_schedule(plan));
   }
+  if (!plan.without.empty()) DRUMLIN_TRY(check_rule(plan.without));
+  if (!plan.script.empty()) DRUMLIN_TRY(check_script(plan));
   DRUMLIN_TRY(check_limits(plan));
   return plan;
 }
@@ -579,6 +595,10 @@ Status Scenario::set(std::string_view key, std::string_view value) {
     if (!number(value, *field)) return bad("not a number");
     *field = *field == 0 ? 0 : 100;
     return {};
+  }
+  if (key == "without") {
+    without = value;
+    return check_rule(value);
   }
   if (key == "edge_plans")
     return number(value, edge_plans) && edge_plans <= 100 ? Status() : bad("not a percentage");

@@ -7,6 +7,7 @@
 #include "node/parts.h"
 #include "sim/check/log_reuse_checker.h"
 #include "sim/check/unequal_nodes.h"
+#include "sim/plan/survival.h"
 
 namespace drumlin::sim {
 namespace {
@@ -60,18 +61,31 @@ void CheckedCluster::held(const Holds::Hold& hold, HoldRule::Then then) {
   faults_.held(hold, then);
 }
 
+// The nodes that have another disk, which no operator will let in.
+Cluster::Nodes CheckedCluster::refused() const {
+  Cluster::Nodes out = 0;
+  for (const Fault& fault : plan_.faults) {
+    const bool is_unattended =
+        fault.kind == FaultKind::kReplace || fault.kind == FaultKind::kRollback;
+    if (is_unattended && plan_.oracle == 0 && cluster_.raft().is_refused(NodeId(fault.a)))
+      out |= 1U << (fault.a - 1);
+  }
+  return out;
+}
+
 Cluster::Nodes CheckedCluster::core() const {
-  if (plan_.core != 0) return plan_.core;
-  if (plan_.nodes < 3 || plan_.oracle != 0 || plan_.has_hosts()) return cluster_.everybody();
+  if (plan_.core != 0) return plan_.core & ~refused();
+  // One more node may go only from a cluster that is certain to have three whole copies.
+  if (plan_.nodes < 3 || plan_.oracle != 0 || plan_.has_hosts() || loses_data(plan_) ||
+      plan_.changes_members()) {
+    return cluster_.everybody() & ~refused();
+  }
   return cluster_.everybody() & ~(1U << (world_.stream("spare").between(1, plan_.nodes) - 1));
 }
 
 bool CheckedCluster::heal() {
   present_ = core();
-  if (!cluster_.holds_majorities(present_)) {
-    verdict_.crash("the plan's core is no majority of every shard");
-    return false;
-  }
+  if (!cluster_.holds_majorities(present_)) return false;
   faults_.heal(present_);
   return true;
 }

@@ -47,6 +47,8 @@ class CheckedCluster {
   // The nodes that run since then: the core, or all.
   Cluster::Nodes present() const { return present_; }
   bool is_complete() const { return present_ == cluster_.everybody(); }
+  // Whether the nodes outside the core are to return, and would be admitted.
+  bool may_come_back() const { return plan_.comeback != 0 && refused() == 0; }
   void bring_back();
   // Call it often after heal(). It brings the other nodes back if the core needs them.
   void watch_core();
@@ -56,6 +58,7 @@ class CheckedCluster {
   bool move_awaits_absent_node() const;
 
  private:
+  Cluster::Nodes refused() const;
   Cluster::Nodes core() const;
   bool is_present(NodeId node) const;
   bool awaits_first_admission();

@@ -1,6 +1,7 @@
 // The parts of run.h that describe a run to scripts.
 #include <fmt/format.h>
 
+#include <array>
 #include <boost/json.hpp>
 
 #include "sim/rocksdb/rocksdb.h"
@@ -31,6 +32,25 @@ Report no_report(uint64_t seed, RunOutcome outcome, std::string failure_class, s
   out.outcome = outcome;
   out.failure_class = std::move(failure_class);
   out.detail = std::move(detail);
+  return out;
+}
+
+Report report_of(World& world, const Verdict& verdict, const OpCounts& ops) {
+  Report out;
+  out.seed = world.seed();
+  out.outcome = verdict.violated() ? RunOutcome::kFail : RunOutcome::kPass;
+  out.trace_hash = world.trace().hash();
+  out.events = world.events();
+  out.ops = ops;
+  out.faults = world.counters().all();
+  out.probes = world.chaos().probes();
+  out.evaluations = verdict.evaluations();
+  out.simulated_s = to_seconds(world.now().time_since_epoch()) - 1;  // the world begins at 1 s
+  if (!verdict.violated()) return out;
+  static constexpr std::array<std::string_view, 4> kNames = {"none", "safety", "liveness", "crash"};
+  out.failure_class =
+      fmt::format("{}/{}", kNames[static_cast<size_t>(verdict.kind())], verdict.checker());
+  out.detail = verdict.what();
   return out;
 }
 
@@ -72,6 +92,14 @@ std::string Report::to_json(double wall_s, const std::string& replay) const {
   out["openssl"] = tls::openssl_version();
   out["compiler"] = __VERSION__;
   return json::serialize(out);
+}
+
+void Report::call_not_survivable(const std::string& why) {
+  detail = outcome == RunOutcome::kFail
+               ? fmt::format("{}; this led to {}: {}", why, failure_class, detail)
+               : why;
+  outcome = RunOutcome::kInconclusive;
+  failure_class = "more than can be survived";
 }
 
 int Report::exit_code() const {

@@ -1,6 +1,7 @@
 #include "sim/run/run.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -22,8 +23,11 @@
 #include "sim/oracle/survivor_drill.h"
 #include "sim/plan/draw_drill.h"
 #include "sim/plan/old_schedules.h"
+#include "sim/plan/survival.h"
+#include "sim/rules/missing_rule.h"
 #include "sim/run/checked_cluster.h"
 #include "sim/run/schedules.h"
+#include "sim/script/script_run.h"
 #include "sim/sites/site_workload.h"
 #include "sim/workload/admin/iam_workload.h"
 #include "sim/workload/admin/views_workload.h"
@@ -89,6 +93,7 @@ class OneRun {
       verdict_.liveness(
           "prepare", "the cluster did not come up: " + cluster_.unconverged(cluster_.everybody()));
     }
+    if (core_is_too_small_) return report();
     if (!verdict_.violated()) {
       enter("judge");
       check_digests();
@@ -97,6 +102,7 @@ class OneRun {
       serial_.judge();
     }
     if (site_clients_ && !verdict_.violated() && !stuck()) take_remaining_steps();
+    if (stuck()) own_step("required no progress, because only an operator could restore it");
     if (!verdict_.violated() && !stuck() && plan_.budget != 0) conclude();
     const OpCounts& counts = this->counts();
     world_->trace().event(world_->now(), 0, "end", counts.answered, counts.succeeded,
@@ -186,6 +192,7 @@ class OneRun {
       faults_.liveness().excuse_all();
       return run_history(*world_, plan_, cluster_);
     }
+    own_step("compared the status and the metrics of the nodes with the truth");
     for (CheckedCluster* const site : sites_) {
       if (!verdict_.violated())
         run_checkup(*world_, site->plan(), site->cluster(), site->present());
@@ -218,6 +225,37 @@ class OneRun {
 
   void enter(std::string_view phase) { refusals_.on_phase(phase); }
 
+  void own_step(std::string words) {
+    if (observer() != nullptr) observer()->on_own_step(words);
+    own_steps_.push_back(std::move(words));
+  }
+
+  // "node 2", or "nodes 2, 3".
+  std::string words_for(Cluster::Nodes set) const {
+    std::vector<uint32_t> numbers;
+    for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
+      if (Cluster::holds(set, node)) numbers.push_back(node);
+    }
+    return fmt::format("node{} {}", numbers.size() == 1 ? "" : "s", fmt::join(numbers, ", "));
+  }
+
+  void report_end_of_faults() {
+    for (const std::string& why : faults_.skipped_swaps())
+      own_step("left out " + why);
+    const auto late = std::ranges::count_if(plan_.faults, [&](const Fault& fault) {
+      return faults_began_ + std::chrono::milliseconds(fault.at_ms) > world_->now();
+    });
+    if (late > 0) {
+      own_step(fmt::format("left out {} due after the last operation",
+                           with_noun(static_cast<uint64_t>(late), "fault")));
+    }
+    own_step("ended all faults");
+    const Cluster::Nodes off = cluster_.everybody() & ~nodes() & ~faults_.isolated();
+    if (off != 0) own_step(fmt::format("switched off {}", words_for(off)));
+    if (faults_.isolated() != 0)
+      own_step(fmt::format("cut off {} from the others", words_for(faults_.isolated())));
+  }
+
   // Runs until `done`, a violation, or the limit.
   bool until(const std::function<bool()>& done, Instant limit) {
     return world_->run_until([&] { return verdict_.violated() || done(); }, limit);
@@ -225,6 +263,7 @@ class OneRun {
 
   bool prepare() {
     enter("prepare");
+    faults_began_ = world_->now();
     if (plan_.early != 0) faults_.schedule();
     for (CheckedCluster* const site : sites_)
       site->cluster().boot_all(site->cluster().everybody());
@@ -260,6 +299,7 @@ class OneRun {
 
   void clock() {
     enter("clock");
+    if (plan_.early == 0) faults_began_ = world_->now();
     for (CheckedCluster* const site : sites_) {
       if (site->plan().early == 0) site->faults().schedule();
     }
@@ -295,7 +335,11 @@ class OneRun {
   // Site 1 comes first, because the end of its faults also ends those of all names.
   bool end_faults() {
     if (site_clients_) site_clients_->rest();
-    if ((second_ && !second_->heal()) || !first_.heal()) return false;
+    if ((second_ && !second_->heal()) || !first_.heal()) {
+      core_is_too_small_ = !verdict_.violated();
+      return false;
+    }
+    report_end_of_faults();
     return std::ranges::all_of(sites_, [this](CheckedCluster* site) {
       // A standby needs its primary, whose core may need the other nodes for an election.
       const auto primary_is_stuck = [&] {
@@ -317,6 +361,7 @@ class OneRun {
   // In half of the runs after an orderly stop. A standby always loses its power.
   bool restart_all() {
     if (world_->stream("last stop").chance(1, 2) && !stops()) return false;
+    own_step(fmt::format("cut the power of {}, and restored it", words_for(nodes())));
     for (CheckedCluster* const site : sites_)
       site->faults().cut_power(site->present());
     world_->run_for(100ms);
@@ -342,7 +387,8 @@ class OneRun {
     const bool may_be_new = plan_.early != 0 && !cluster_.serves_all_features();
     if (site_clients_ && (plan_.old_nodes != 0 || may_be_new)) first_.bring_back();
     if ((site_clients_ && !await_site_clients()) || !writes() || !answers()) return;
-    if (plan_.comeback != 0 && !first_.is_complete()) {
+    if (first_.may_come_back() && !first_.is_complete()) {
+      own_step(fmt::format("brought back {}", words_for(cluster_.everybody() & ~nodes())));
       first_.bring_back();
       if (!converge()) return;
     }
@@ -431,6 +477,7 @@ class OneRun {
   // Nodes must stop soon after they are told to, whatever they are doing.
   bool stops() {
     verdict_.evaluated("stop");
+    own_step(fmt::format("told {} to stop", words_for(nodes())));
     faults_.stop_in_order(nodes());
     const auto ended = [&] { return cluster_.still_stopping(nodes()).empty(); };
     // The simulator itself delays RocksDB's threads, which is not the node's fault.
@@ -488,6 +535,7 @@ class OneRun {
   }
 
   bool read_back() {
+    if (!stuck()) own_step("read every key");
     for (Workload* workload : workloads_)
       workload->read_back();
     return owed("read_back", [&] { return clients_done(); });
@@ -549,29 +597,21 @@ class OneRun {
   }
 
   Report report() {
-    Report out;
-    out.seed = plan_.seed;
-    out.trace_hash = world_->trace().hash();
-    out.events = world_->events();
-    out.ops = counts();
-    out.faults = world_->counters().all();
-    out.probes = world_->chaos().probes();
-    out.evaluations = verdict_.evaluations();
-    out.simulated_s = to_seconds(world_->now().time_since_epoch()) - 1;  // the world begins at 1 s
-    judge(out);
+    Report out = report_of(*world_, verdict_, counts());
+    out.own_steps = own_steps_;
+    if (out.outcome == RunOutcome::kPass) judge(out);
+    if (core_is_too_small_) {
+      out.call_not_survivable("the nodes that are left at the end are no majority of every shard");
+    } else if (out.outcome == RunOutcome::kFail) {
+      const Destruction destruction = destruction_of(plan_);
+      if (destruction.excuses(verdict_.kind() == Class::kLiveness))
+        out.call_not_survivable(destruction.words);
+    }
     return out;
   }
 
+  // Whether a run without a violation has shown anything.
   void judge(Report& out) const {
-    if (verdict_.violated()) {
-      static constexpr std::array<std::string_view, 4> kNames = {"none", "safety", "liveness",
-                                                                 "crash"};
-      out.outcome = RunOutcome::kFail;
-      out.failure_class =
-          fmt::format("{}/{}", kNames[static_cast<size_t>(verdict_.kind())], verdict_.checker());
-      out.detail = verdict_.what();
-      return;
-    }
     out.outcome = RunOutcome::kInconclusive;
     if (out.ops.begun == 0 || (plan_.ops.empty() && !site_clients_)) {
       out.failure_class = "no operations";
@@ -644,6 +684,9 @@ class OneRun {
   std::optional<CheckedCluster> second_;
   std::vector<CheckedCluster*> sites_ = {&first_};
   std::optional<SiteWorkload> site_clients_;
+  std::vector<std::string> own_steps_;
+  Instant faults_began_{};
+  bool core_is_too_small_ = false;
   bool survives_alone_ = false;  // the run ends with run_survivor_drill()
   SalvageDrill drill_{*world_, plan_, cluster_, faults_};
   RefusalChecker refusals_{*world_, verdict_, faults_.liveness(), options_.run_observer};
@@ -653,6 +696,8 @@ class OneRun {
 }  // namespace
 
 Report run(const Plan& plan, const RunOptions& options, std::vector<Trace::Entry>* trace_out) {
+  if (!plan.script.empty()) return run_script(plan, options, trace_out);
+  const MissingRule missing(plan.without);
   Report played = play_schedules(plan, options);
   if (played.outcome != RunOutcome::kPass) return played;
   for (const Plan& earlier : plans_of_old_counts(plan)) {

@@ -13,9 +13,12 @@
 //             progress is required
 //   judge     the checks that need the whole history
 //   sites     the steps with a standby or remotes that are left: see sim/plan/site_steps.h
+//
+// A plan with a script has a simpler run: see sim/script/script_run.h.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -50,10 +53,14 @@ struct Report {
   // Of a failure of one part alone: which, and what happened to it (sim/rigs/rig.h).
   std::string rig;
   std::vector<std::string> schedule;
+  // What the simulator did that no line of the plan names, in words. It is not in the JSON.
+  std::vector<std::string> own_steps;
 
   // The report for scripts: see docs/SIMULATOR.md. `replay`: the command that repeats the run.
   std::string to_json(double wall_s, const std::string& replay) const;
   int exit_code() const;
+  // Makes the run inconclusive, because its plan has destroyed more than any store could survive.
+  void call_not_survivable(const std::string& why);
 };
 
 struct RunOptions {
@@ -62,11 +69,18 @@ struct RunOptions {
   RunObserver* run_observer = nullptr;  // follows the run; may be null
   uint32_t observed_site = 0;           // whose nodes and faults it is told of
   Meter* meter = nullptr;               // of sim/runtime/world.h; may be null
+  bool only_warnings = false;           // for `log`, with a script
+  // If set, a script that has failed goes on to its end, so that the observer sees the consequences.
+  // This gets the report first, because the nodes or the checkers may crash afterwards.
+  std::function<void(const Report&)> on_early_verdict = {};
 };
 
 // `trace_out`: if not null, gets the recorded trace.
 Report run(const Plan& plan, const RunOptions& options,
            std::vector<Trace::Entry>* trace_out = nullptr);
+
+// The report of a run that has ended. It fails if the verdict does, and passes otherwise.
+Report report_of(World& world, const Verdict& verdict, const OpCounts& ops);
 
 // The report for a run that gave none: the child crashed, was killed, or ran out of time.
 Report no_report(uint64_t seed, RunOutcome outcome, std::string failure_class, std::string detail);

@@ -25,6 +25,16 @@ class RunObserver {
   // Each client has at most one request in flight.
   virtual void on_request(uint32_t client, const Op& op, uint32_t node) = 0;
   virtual void on_response(uint32_t client, const S3Answer& answer) = 0;
+  // The simulator does something that no line of the plan names, as in Report::own_steps.
+  virtual void on_own_step(std::string_view /*words*/) {}
+  // A plan with a script (sim/plan/script.h) calls these instead of the four above, and on_begin()
+  // for each site. Nodes have the script's numbers. Requests are numbered from 0.
+  virtual void on_action(std::string_view /*verb*/, uint32_t /*node*/, Duration /*length*/,
+                         std::string_view /*words*/) {}
+  virtual void on_script_request(uint32_t /*node*/, std::string_view /*words*/) {}
+  // `status`: 0 without an answer. `wrong`: why no correct store could give it; mostly empty.
+  virtual void on_script_answer(size_t /*request*/, int /*status*/, std::string_view /*words*/,
+                                std::string_view /*wrong*/) {}
   // A plan with a schedule (sim/rigs/rig.h) calls these instead of the above: with its Raft cores,
   // if any, with each command before it runs, and with each effect of the command.
   virtual void on_raft_cluster(raft::sim::Cluster& /*cores*/) {}

@@ -51,8 +51,8 @@ uint64_t SimChaos::draw(std::string_view point, uint64_t low, uint64_t high) {
   return rng(point).between(low, high);
 }
 
-Duration SimChaos::delay_of(NodeId sender, MessageKind kind) {
-  return world_.chaos().delay_of(site_of_machine(machine_), sender, kind);
+Duration SimChaos::delay_of(NodeId sender, NodeId receiver, MessageKind kind) {
+  return world_.chaos().delay_of(site_of_machine(machine_), sender, receiver, kind);
 }
 
 void SimChaos::probe(std::string_view name) {

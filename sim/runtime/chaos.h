@@ -47,10 +47,10 @@ class ChaosTable {
   }
 
   // Decides the delays of messages between the nodes of a site; null: there are none.
-  using Delays = std::function<Duration(NodeId sender, MessageKind kind)>;
+  using Delays = std::function<Duration(NodeId sender, NodeId receiver, MessageKind kind)>;
   void set_delays(Delays delays, uint32_t site = 0) { delays_.at(site) = std::move(delays); }
-  Duration delay_of(uint32_t site, NodeId sender, MessageKind kind) const {
-    return delays_.at(site) ? delays_.at(site)(sender, kind) : Duration(0);
+  Duration delay_of(uint32_t site, NodeId sender, NodeId receiver, MessageKind kind) const {
+    return delays_.at(site) ? delays_.at(site)(sender, receiver, kind) : Duration(0);
   }
 
  private:
@@ -74,7 +74,7 @@ class SimChaos final : public MessageChaos {
   bool strikes(std::string_view point) override;
   uint64_t draw(std::string_view point, uint64_t low, uint64_t high) override;
   void probe(std::string_view name) override;
-  Duration delay_of(NodeId sender, MessageKind kind) override;
+  Duration delay_of(NodeId sender, NodeId receiver, MessageKind kind) override;
 
  private:
   Rng& rng(std::string_view point);

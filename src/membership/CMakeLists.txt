@@ -1,4 +1,5 @@
 drumlin_room(
   NAME membership COLD
   DEPS base runtime observe auth node/config placement replica router rpc wal
-  LIBS fmt::fmt)
+  LIBS fmt::fmt
+  RULES disks/disk_admission.cpp peer_disks.cpp)

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/concurrency/no_yield.h"
+#include "base/rule.h"
 #include "membership/disks/disk_admission.h"
 #include "placement/disks.h"
 
@@ -282,6 +283,7 @@ void PeerDisks::await_recorded(Duration patience, Cancellation& stop) {
 }
 
 void PeerDisks::admit_if_complete() {
+  if (!DRUMLIN_RULE("known-disk") && recorded_by_all()) return join();
   if (admitted() || awaits_registry() || !recorded_by_all()) return;
   if (events_.recorded == nullptr || config_.members.size() == 1) {
     join();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/concurrency/no_yield.h"
+#include "membership/disks/disk_admission.h"
 #include "membership/join.h"
 #include "node/access.h"
 #include "node/parts.h"
@@ -260,10 +261,8 @@ void Node::Parts::store_enrollment(const membership::Enrollment& next) {
   }
   // A disk that has taken part under one id must not go on under another: it may have founded a
   // second cluster before it met this one.
-  const auto own = next.registry.nodes.find(config.id);
-  const bool names_other_disk =
-      next.registry.names_disks && own != next.registry.nodes.end() &&
-      (own->second.incarnation != identity.incarnation || own->second.disk != replicas->disk());
+  const bool names_other_disk = membership::names_other_disk(
+      next.registry, config.id, identity.incarnation, replicas->disk());
   data->change_superblock([&](wal::Superblock& block) {
     if (block.admitted && names_other_disk) {
       block.outdated = fmt::format(

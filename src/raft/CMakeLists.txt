@@ -1,1 +1,1 @@
-drumlin_room(NAME raft DEPS base)
+drumlin_room(NAME raft DEPS base RULES all)

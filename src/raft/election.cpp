@@ -1,6 +1,7 @@
 // Elections of raft::Raft.
 #include <algorithm>
 
+#include "base/rule.h"
 #include "raft/raft.h"
 
 namespace drumlin::raft {
@@ -150,6 +151,7 @@ bool Raft::in_lease() const {
 }
 
 bool Raft::up_to_date(const Message& m) const {
+  if (!DRUMLIN_RULE("up-to-date-vote")) return true;
   return LogEnd(m.log_term, m.index) >= log_end() && !refuses_older_peer(m);
 }
 

@@ -1,6 +1,7 @@
 // Heartbeats and reads of raft::Raft.
 #include <algorithm>
 
+#include "base/rule.h"
 #include "raft/raft.h"
 
 namespace drumlin::raft {
@@ -89,7 +90,7 @@ void Raft::end_read_round() {
   const auto confirms = [this](NodeId node) {
     return node == config_.self || progress_.at(node).round >= round_;
   };
-  if (!members().has_quorum(confirms)) return;
+  if (DRUMLIN_RULE("confirmed-read") && !members().has_quorum(confirms)) return;
   round_open_ = false;
   for (const PendingRead& read : std::exchange(reads_in_round_, {})) {
     output().reads_ready.push_back({read.id, read.index});

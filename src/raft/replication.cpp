@@ -1,6 +1,7 @@
 // Log replication of raft::Raft.
 #include <algorithm>
 
+#include "base/rule.h"
 #include "raft/raft.h"
 
 namespace drumlin::raft {
@@ -89,7 +90,7 @@ void Raft::acknowledge() {
   Message reply;
   reply.type = MessageType::kAppendReply;
   reply.to = leader_;
-  reply.index = std::min(durable_, verified_);
+  reply.index = DRUMLIN_RULE("sync-before-ack") ? std::min(durable_, verified_) : verified_;
   send(std::move(reply));
 }
 
@@ -114,7 +115,7 @@ void Raft::handle_append(Message& m) {
   verified_ = std::max(verified_, std::min(std::max(last, commit_), log_.last_index()));
   advance_commit(std::min(m.commit, verified_));
   // What is new is acknowledged when the disk has it.
-  if (!appended) acknowledge();
+  if (!appended || !DRUMLIN_RULE("sync-before-ack")) acknowledge();
 }
 
 void Raft::reject_append(const Message& m) {
@@ -330,7 +331,7 @@ void Raft::commit_by_majority() {
   const LogIndex index = members().quorum_index(
       [this](NodeId node) { return node == config_.self ? durable_ : progress_.at(node).match; });
   if (index <= commit_) return;
-  if (log_.term_at(index) != term_) {
+  if (DRUMLIN_RULE("own-term-commit") && log_.term_at(index) != term_) {
     probe("raft.former_term_not_counted");
     return;
   }

@@ -22,6 +22,27 @@ constexpr size_t kLargeCommandBytes = 64 << 10;
 constexpr Duration kPauseMin = 10ms;
 constexpr Duration kPauseMax = 80ms;  // an upper limit for the delay after an election
 
+// Puts one attempt at a shard's leader into the simulator's trace, from which its pages show it.
+class TracedCall {
+ public:
+  TracedCall(Runtime& runtime, const observe::Observer& observer, NodeId node, uint32_t shard,
+             std::string_view what)
+      : observer_(observer), target_((node.value() << 32U) | shard) {
+    if (observer.sink == nullptr) return;
+    began_ = static_cast<uint64_t>(runtime.clock().now().time_since_epoch().count());
+    observer.trace("router.call", target_, began_, what);
+  }
+  void ended(Code code) const {
+    if (observer_.sink != nullptr)
+      observer_.trace("router.reply", target_, began_, code_name(code));
+  }
+
+ private:
+  const observe::Observer& observer_;
+  uint64_t target_;
+  uint64_t began_ = 0;  // tells the calls to one target apart
+};
+
 // A write is kept for retries until it is answered. Its operations are large, but only refer to
 // their bodies, which the encoding copies.
 bool is_smaller_encoded(const shard::Command& command) {
@@ -319,13 +340,16 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
     ScopedSpan span(runtime_, shard::kind_name(command.view()));
     span.set("drumlin.node", node.value());
     const Instant began = span.recorded() ? runtime_.clock().now() : Instant();
+    const TracedCall traced(runtime_, observer_, node, shard, shard::kind_name(command.view()));
     const auto answer = propose_at(node, shard, std::move(command), limit);
     span.set_result(answer.status());
+    if (!answer.ok()) traced.ended(answer.code());
     // The answer was too large for a frame, but the write was carried out.
     if (answer.is(Code::kTooLarge)) return Status(Code::kOutcomeUnknown, answer.status().message());
     if (!answer.ok()) return answer.status();
     auto reply = shard::decode_reply(*answer);
     if (!reply.ok()) return Status(Code::kOutcomeUnknown, reply.status().message());
+    traced.ended(reply->code);
     if (span.recorded()) add_leader_steps(span, *reply, began, runtime_.clock().now());
     // This attempt was refused, but an earlier one may still arrive when the session has room
     // again.
@@ -346,16 +370,17 @@ Result<shard::Reply> ShardClient::send(uint32_t shard, const std::function<Buffe
 
 Result<replica::QueryReply> ShardClient::read(replica::QueryRequest request, Instant deadline,
                                               CallSite site) {
-  return search<replica::QueryReply>(request.shard, deadline, /*write=*/false, 0, site,
-                                     [&](NodeId node, Instant limit) {
-                                       ScopedSpan span(runtime_, "read");
-                                       span.set("drumlin.node", node.value());
-                                       auto reply = query_at(node, request, limit);
-                                       span.set_result(reply.status());
-                                       if (reply.ok() && reply->of_standby)
-                                         standby_answers_.with([](uint64_t& n) { ++n; });
-                                       return reply;
-                                     });
+  return search<replica::QueryReply>(
+      request.shard, deadline, /*write=*/false, 0, site, [&](NodeId node, Instant limit) {
+        ScopedSpan span(runtime_, "read");
+        span.set("drumlin.node", node.value());
+        const TracedCall traced(runtime_, observer_, node, request.shard, "read");
+        auto reply = query_at(node, request, limit);
+        traced.ended(reply.code());
+        span.set_result(reply.status());
+        if (reply.ok() && reply->of_standby) standby_answers_.with([](uint64_t& n) { ++n; });
+        return reply;
+      });
 }
 
 Result<std::string> ShardClient::propose_at(NodeId node, uint32_t shard, Buffer command,

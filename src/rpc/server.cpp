@@ -13,8 +13,8 @@ namespace drumlin::rpc {
 namespace {
 
 // Only in simulation.
-void await_injected_delay(Runtime& runtime, NodeId sender, MessageKind kind) {
-  const Duration delay = injected_delay(runtime.probes(), sender, kind);
+void await_injected_delay(Runtime& runtime, NodeId sender, NodeId receiver, MessageKind kind) {
+  const Duration delay = injected_delay(runtime.probes(), sender, receiver, kind);
   if (delay > Duration(0)) (void)runtime.sleep_for(delay, nullptr, CallSite{});
 }
 
@@ -356,7 +356,8 @@ void Server::refuse(Connection& connection, const ReceivedFrame& request) {
 
 void Server::run_request(Connection& connection, ReceivedFrame& request,
                          std::shared_ptr<Admission> admission) {
-  await_injected_delay(runtime_, connection.peer, {MessageKind::Family::kRequest, request.kind});
+  await_injected_delay(runtime_, connection.peer, self_.node,
+                       {MessageKind::Family::kRequest, request.kind});
   while (connection.reply_bytes >= options_.max_reply_bytes_per_connection) {
     if (connection.room.wait(kNever, &connection.gone) != Wake::kNotified) return;
   }
@@ -365,7 +366,8 @@ void Server::run_request(Connection& connection, ReceivedFrame& request,
     return;
   }
   auto answer = handler_.on_request(connection.peer, request.kind, std::move(request.payload));
-  await_injected_delay(runtime_, self_.node, {MessageKind::Family::kReply, request.kind});
+  await_injected_delay(runtime_, self_.node, connection.peer,
+                       {MessageKind::Family::kReply, request.kind});
   if (connection.gone.cancelled()) return;
   Frame out{FrameType::kReply, request.kind, answer.code(), request.call, {}};
   out.payload = answer.ok() ? std::move(*answer) : Rope(answer.status().message());

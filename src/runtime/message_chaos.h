@@ -24,13 +24,14 @@ struct MessageKind {
 class MessageChaos : public Chaos {
  public:
   // By how much to delay this message; mostly zero. Does not yield.
-  virtual Duration delay_of(NodeId sender, MessageKind kind) = 0;
+  virtual Duration delay_of(NodeId sender, NodeId receiver, MessageKind kind) = 0;
 };
 
 // `probes`: as Runtime::probes().
-inline Duration injected_delay(ProbeSink* probes, NodeId sender, MessageKind kind) {
+inline Duration injected_delay(ProbeSink* probes, NodeId sender, NodeId receiver,
+                               MessageKind kind) {
   auto* const chaos = dynamic_cast<MessageChaos*>(probes);
-  return chaos == nullptr ? Duration(0) : chaos->delay_of(sender, kind);
+  return chaos == nullptr ? Duration(0) : chaos->delay_of(sender, receiver, kind);
 }
 
 }  // namespace drumlin

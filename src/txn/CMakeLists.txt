@@ -1,1 +1,1 @@
-drumlin_room(NAME txn DEPS base)
+drumlin_room(NAME txn DEPS base RULES resolver.cpp)

@@ -1,8 +1,11 @@
 #include "txn/resolver.h"
 
+#include "base/rule.h"
+
 namespace drumlin::txn {
 
 Sends Resolver::start() const {
+  if (!DRUMLIN_RULE("ask-the-anchor")) return {{Send::What::kFinish, shard_, false}};
   return {{Send::What::kAsk, asked_shard(), false}};
 }
 

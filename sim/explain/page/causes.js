@@ -1,7 +1,5 @@
 // The subject of the violation, and the events that may have led to it.
 
-const CHECKER = (REPORT.class || "").split("/").pop();
-
 // The index of the first entry that was answered with this version, or null.
 function entryOf(version) {
   for (let row = 0; version && row < STEPS.length; ++row)
@@ -50,7 +48,7 @@ function subjectOf(detail) {
   if (subject.shard === null && !subject.nodes.length) {
     const requests = requestsIn(detail),
       row = requests[requests.length - 1] ?? -1;
-    const shard = CHECKER === "listing" ? shardListed(detail) : REQUESTS.shard[row];
+    const shard = checker() === "listing" ? shardListed(detail) : REQUESTS.shard[row];
     Object.assign(subject, {request: row, among: requests.length});
     if (shard >= 0) subject.shard = shard;
     if (requests.length === 1) subject.nodes = [REQUESTS.node[row]];
@@ -82,7 +80,7 @@ function requestsIn(detail) {
       answer = RUN.texts[REQUESTS.answer[row]],
       version = REQUESTS.version[row];
     const now = !JUDGED && REQUESTS.took[row] >= 0 && REQUESTS.at[row] + REQUESTS.took[row] === at;
-    const listing = CHECKER === "listing";
+    const listing = checker() === "listing";
     if (!now && !(object && detail.includes(object))) continue;
     if (listing !== kind.startsWith("list") || (listing && REQUESTS.status[row] !== 200)) continue;
     const its = new RegExp(`(\\bversion|"\\d+ \\w*) ${version}\\b`);
@@ -143,42 +141,6 @@ function shardListed(detail) {
       [shard, longest] = [REQUESTS.shard[row], key.length];
   }
   return shard;
-}
-
-function requestWords(row) {
-  const status = REQUESTS.status[row],
-    version = REQUESTS.version[row];
-  const answer = RUN.texts[REQUESTS.answer[row]];
-  return (
-    `client ${REQUESTS.client[row]} → node ${REQUESTS.node[row]}: ` +
-    RUN.texts[REQUESTS.text[row]] +
-    " → " +
-    (REQUESTS.took[row] < 0 ? "no answer yet" : status ? status : "no answer") +
-    (answer ? " " + answer : "") +
-    (version ? `, version ${version}` : "")
-  );
-}
-
-// A moment of the run: the first `before` steps have happened; with the step that follows, `after`.
-function momentOfStep(row) {
-  return {
-    at: STEPS.at[row],
-    before: row,
-    after: STEPS.what[row] === STARTED ? endOfStart(row) : row + 1,
-    node: STEPS.node[row],
-    words: stepWords(row),
-  };
-}
-
-function momentAt(at, words, node = 0) {
-  let low = 0,
-    high = STEPS.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (STEPS.at[middle] <= at) low = middle + 1;
-    else high = middle;
-  }
-  return {at, before: low, after: low, node, words};
 }
 
 // The checkers look at each step right before it is recorded.
@@ -274,7 +236,7 @@ function changesIn(rows, {index, nodes}) {
     const key = `${what} ${node}`;
     if (what === APPENDED && there) add(`${key} ${STEPS.term[row]}`, row, "log");
     const again =
-      CHECKER === "digest" &&
+      checker() === "digest" &&
       what === APPENDED &&
       / again: first as /.test(RUN.texts[STEPS.extra[row]]);
     if (again && index - STEPS.index[row] < 16) add("again " + STEPS.index[row], row, "log");

@@ -1,9 +1,75 @@
 // The run: columns of typed arrays, made from the tables of sim/explain/recorder.h.
 
-const RUN = JSON.parse(document.getElementById("run").textContent);
-const REPORT = RUN.report;
+/** @typedef {Record<string, Float64Array> & {length: number}} Columns */
+/** @typedef {{from: number, to: number, how: number, text: string}} Life */
+/** @typedef {{at: number, to: number, name: string, nodes: number[], text: string}} SeenFault */
 
-function columns(cells, names) {
+// All of these are set by load().
+/** @type {any} */
+let RUN;
+/** @type {any} */
+let REPORT;
+/** @type {Columns} */
+let STEPS, SENT, PROCESSES, STRUCK, CUTS, REQUESTS, NOTES, CALLS, TRANSACTIONS, WRONG, MEMBERS;
+/** @type {number[][]} the rows of each shard */
+let STEPS_OF, SENT_OF;
+/** @type {Life[][]} by node: when it ran, and when it was paused */
+let LIVES, PAUSES;
+/** @type {SeenFault[]} */
+let FAULTS_SEEN;
+/** @type {Map<string, number>} the command of each entry, by shard, index and term */
+let ORDERS;
+let END = 0;
+// All faults end with the clients' work.
+let LAST_PHASE = 0;
+// Whether the violation was found only by the checks after the run.
+let JUDGED = false;
+
+// The times of a script count from its start, as its lines do.
+function load(run) {
+  RUN = run;
+  REPORT = run.report;
+  const notes = columns(run.notes, "at node text", 0);
+  const origin = run.script ? (beginOfPhase(notes, "clock") ?? 0) : 0;
+  if (run.violation) RUN = {...run, violation: {...run.violation, at: run.violation.at - origin}};
+  STEPS = columns(run.steps, "at node shard what index term extra", origin);
+  SENT = columns(run.messages, "at took shard kind from to term index entries", origin);
+  PROCESSES = columns(run.processes, "at node what extra text", origin);
+  STRUCK = columns(run.faults, "at name a b c d", origin);
+  CUTS = columns(run.cuts, "at from to on", origin);
+  REQUESTS = columns(run.requests, "at took client node text shard status version answer", origin);
+  NOTES = columns(run.notes, "at node text", origin);
+  CALLS = columns(run.calls, "at took shard from to text reply", origin);
+  TRANSACTIONS = columns(run.transactions, "at shard id state writes locks", origin);
+  WRONG = columns(run.wrongAnswers, "at request text", origin);
+  MEMBERS = columns(run.members, "at shard voters all", origin);
+  if (run.script) RUN.clients = Math.max(0, ...REQUESTS.client);
+  STEPS_OF = byShard(STEPS);
+  SENT_OF = byShard(SENT);
+  END = Math.max(
+    RUN.violation ? RUN.violation.at : 0,
+    run.script ? run.script.length : 0,
+    ...[STEPS, SENT, PROCESSES, STRUCK, NOTES].map((t) => (t.length ? t.at[t.length - 1] : 0)),
+    1,
+  );
+  LAST_PHASE = beginOfPhase(NOTES, "end") ?? END;
+  JUDGED = NOTES.length > 0 && RUN.texts[NOTES.text[NOTES.length - 1]] === "judge";
+  loadLives();
+  FAULTS_SEEN = [...cutsSeen(), ...faultsSeen()].sort((a, b) => a.at - b.at);
+  ORDERS = new Map();
+  for (let row = 0; row < STEPS.length; ++row) {
+    if (STEPS.what[row] !== APPENDED) continue;
+    ORDERS.set(`${STEPS.shard[row]} ${STEPS.index[row]} ${STEPS.term[row]}`, STEPS.extra[row]);
+  }
+}
+
+function beginOfPhase(notes, phase) {
+  const row = notes.text.findIndex((text, i) => notes.node[i] === 0 && RUN.texts[text] === phase);
+  return row < 0 ? null : notes.at[row];
+}
+
+function columns(cells, header, origin) {
+  const names = header.split(" ");
   const length = cells.length / names.length;
   const out = {length};
   names.forEach((name, column) => {
@@ -11,37 +77,10 @@ function columns(cells, names) {
     for (let row = 0, cell = column; row < length; ++row, cell += names.length)
       values[row] = cells[cell];
   });
+  if (length > 0) out.at[0] -= origin;
   for (let row = 1; row < length; ++row) out.at[row] += out.at[row - 1];
   return out;
 }
-
-const STEPS = columns(RUN.steps, ["at", "node", "shard", "what", "index", "term", "extra"]);
-const SENT = columns(RUN.messages, [
-  "at",
-  "took",
-  "shard",
-  "kind",
-  "from",
-  "to",
-  "term",
-  "index",
-  "entries",
-]);
-const PROCESSES = columns(RUN.processes, ["at", "node", "what", "extra", "text"]);
-const STRUCK = columns(RUN.faults, ["at", "name", "a", "b", "c", "d"]);
-const CUTS = columns(RUN.cuts, ["at", "from", "to", "on"]);
-const REQUESTS = columns(RUN.requests, [
-  "at",
-  "took",
-  "client",
-  "node",
-  "text",
-  "shard",
-  "status",
-  "version",
-  "answer",
-]);
-const NOTES = columns(RUN.notes, ["at", "node", "text"]);
 
 const STARTED = 0,
   ELECTED = 1,
@@ -69,8 +108,6 @@ function byShard(table) {
   for (let row = 0; row < table.length; ++row) rows[table.shard[row]].push(row);
   return rows;
 }
-const STEPS_OF = byShard(STEPS);
-const SENT_OF = byShard(SENT);
 
 // The first position in `rows` whose time is not before `at`.
 function firstFrom(rows, times, at) {
@@ -84,57 +121,42 @@ function firstFrom(rows, times, at) {
   return low;
 }
 
-const END = Math.max(
-  RUN.violation ? RUN.violation.at : 0,
-  ...[STEPS, SENT, PROCESSES, STRUCK, NOTES].map((t) => (t.length ? t.at[t.length - 1] : 0)),
-  1,
-);
-
-// When a node ran, and when it was paused: {from, to, how, text}.
-const LIVES = Array.from({length: RUN.nodes + 1}, () => []);
-const PAUSES = Array.from({length: RUN.nodes + 1}, () => []);
-for (let row = 0; row < PROCESSES.length; ++row) {
-  const node = PROCESSES.node[row],
-    at = PROCESSES.at[row],
-    what = PROCESSES.what[row];
-  if (node > RUN.nodes) continue; // the spare machine of a drill
-  if (what === 1) {
-    LIVES[node].push({from: at, to: END, how: -1, text: ""});
-  } else if (what === 2) {
-    PAUSES[node].push({from: at, to: at + PROCESSES.extra[row]});
-  } else {
-    const life = LIVES[node][LIVES[node].length - 1];
-    if (life)
-      Object.assign(life, {
-        to: at,
-        how: PROCESSES.extra[row],
-        text: RUN.texts[PROCESSES.text[row]],
-      });
+function loadLives() {
+  LIVES = Array.from({length: RUN.nodes + 1}, () => []);
+  PAUSES = Array.from({length: RUN.nodes + 1}, () => []);
+  for (let row = 0; row < PROCESSES.length; ++row) {
+    const node = PROCESSES.node[row],
+      at = PROCESSES.at[row],
+      what = PROCESSES.what[row];
+    if (node > RUN.nodes) continue; // the spare machine of a drill
+    if (what === 1) {
+      LIVES[node].push({from: at, to: END, how: -1, text: ""});
+    } else if (what === 2) {
+      PAUSES[node].push({from: at, to: at + PROCESSES.extra[row]});
+    } else {
+      const ending = {to: at, how: PROCESSES.extra[row], text: RUN.texts[PROCESSES.text[row]]};
+      Object.assign(LIVES[node].at(-1) ?? {}, ending);
+    }
   }
 }
-
-// All faults end with the clients' work.
-const LAST_PHASE = (() => {
-  for (let row = 0; row < NOTES.length; ++row) {
-    if (NOTES.node[row] === 0 && RUN.texts[NOTES.text[row]] === "end") return NOTES.at[row];
-  }
-  return END;
-})();
-// Whether the violation was found only by the checks after the run.
-const JUDGED = NOTES.length > 0 && RUN.texts[NOTES.text[NOTES.length - 1]] === "judge";
 
 // Faults with their descriptions and end times.
-const FAULTS_SEEN = cutsSeen();
-for (let row = 0; row < STRUCK.length; ++row) {
-  const name = RUN.texts[STRUCK.name[row]],
-    at = STRUCK.at[row];
-  if (["partition", "one_way", "heal"].includes(name)) continue; // as the network saw them
-  const words = FAULTS[name] || (() => [[], 0, name]);
-  const [nodes, ms, text] = words(STRUCK.a[row], STRUCK.b[row], STRUCK.c[row], STRUCK.d[row]);
-  const to = Math.min(at + ms * 1000, Math.max(at, LAST_PHASE));
-  FAULTS_SEEN.push({at, to, name, nodes, text});
+function faultsSeen() {
+  const out = [];
+  for (let row = 0; row < STRUCK.length; ++row) {
+    const kind = RUN.texts[STRUCK.name[row]],
+      at = STRUCK.at[row];
+    const name = kind === "action" ? RUN.texts[STRUCK.d[row]] : kind;
+    // Those are shown as the network saw them.
+    if (["partition", "one_way", "heal"].includes(name)) continue;
+    if (kind === "action" && ["cut", "mute"].includes(name)) continue;
+    const words = FAULTS[kind] || (() => [[], 0, name]);
+    const [nodes, ms, text] = words(STRUCK.a[row], STRUCK.b[row], STRUCK.c[row], STRUCK.d[row]);
+    const to = Math.min(at + ms * 1000, Math.max(at, LAST_PHASE));
+    out.push({at, to, name, nodes, text});
+  }
+  return out;
 }
-FAULTS_SEEN.sort((a, b) => a.at - b.at);
 
 // Partitions: links that were blocked together, until the last of them was restored.
 function cutsSeen() {
@@ -174,6 +196,7 @@ function cutWords(links) {
 }
 
 // The replicas of a shard: the nodes that have read its log.
+/** @returns {number[]} */
 function replicasOf(shard) {
   const nodes = new Set();
   for (const row of STEPS_OF[shard]) nodes.add(STEPS.node[row]);
@@ -181,6 +204,7 @@ function replicasOf(shard) {
 }
 
 // The roles of a node in a shard: {from, to, role, term}. Nothing while it does not run.
+/** @returns {{from: number, to: number, role: number, term: number}[]} */
 function rolesOf(shard, node) {
   const out = [];
   let term = 0;

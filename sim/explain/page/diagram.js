@@ -83,7 +83,7 @@ class Diagram {
       if (click && event.offsetX > LABELS)
         this.view.choose(this.hit(event), this.time(event.offsetX));
     });
-    canvas.addEventListener("pointerleave", () => this.view.tell(null));
+    canvas.addEventListener("pointerleave", () => this.tell(null));
     canvas.addEventListener("keydown", (event) => {
       const act = {
         ArrowLeft: () => this.pan(-0.15),
@@ -124,7 +124,17 @@ class Diagram {
     return best;
   }
   point(event) {
-    this.view.tell(this.hit(event), event);
+    this.tell(this.hit(event), event);
+  }
+  // The tooltip.
+  tell(hit, event) {
+    const tip = byId("tip");
+    tip.hidden = !hit;
+    if (!hit) return;
+    tip.textContent = hit.words;
+    const room = document.documentElement.clientWidth;
+    tip.style.left = Math.max(8, Math.min(event.pageX + 14, room - tip.offsetWidth - 8)) + "px";
+    tip.style.top = event.pageY + 18 + "px";
   }
   // Registers an area that the pointer can hover over or click.
   mark(x, y, width, height, words, moment, line) {

@@ -1,12 +1,5 @@
 // The logs of a shard's replicas as they were at a moment.
 
-// The command of each entry, by shard, index and term.
-const ORDERS = new Map();
-for (let row = 0; row < STEPS.length; ++row) {
-  if (STEPS.what[row] !== APPENDED) continue;
-  ORDERS.set(`${STEPS.shard[row]} ${STEPS.index[row]} ${STEPS.term[row]}`, STEPS.extra[row]);
-}
-
 class Log {
   constructor() {
     this.start = this.last = this.durable = this.committed = this.applied = 0;
@@ -77,6 +70,7 @@ class Log {
 }
 
 // The logs after the first `count` steps of the run.
+/** @returns {Map<number, Log>} */
 function logsAt(shard, count) {
   const logs = new Map(replicasOf(shard).map((node) => [node, new Log()]));
   for (const row of STEPS_OF[shard]) {
@@ -153,4 +147,40 @@ function stepWords(row) {
     default:
       return `${node}: ${ROLES[extra]} in term ${term}`;
   }
+}
+
+function requestWords(row) {
+  const status = REQUESTS.status[row],
+    version = REQUESTS.version[row];
+  const answer = RUN.texts[REQUESTS.answer[row]];
+  return (
+    `client ${REQUESTS.client[row]} → node ${REQUESTS.node[row]}: ` +
+    RUN.texts[REQUESTS.text[row]] +
+    " → " +
+    (REQUESTS.took[row] < 0 ? "no answer yet" : status ? status : "no answer") +
+    (answer ? " " + answer : "") +
+    (version ? `, version ${version}` : "")
+  );
+}
+
+// A moment of the run: the first `before` steps have happened; with the step that follows, `after`.
+function momentOfStep(row) {
+  return {
+    at: STEPS.at[row],
+    before: row,
+    after: STEPS.what[row] === STARTED ? endOfStart(row) : row + 1,
+    node: STEPS.node[row],
+    words: stepWords(row),
+  };
+}
+
+function momentAt(at, words, node = 0) {
+  let low = 0,
+    high = STEPS.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (STEPS.at[middle] <= at) low = middle + 1;
+    else high = middle;
+  }
+  return {at, before: low, after: low, node, words};
 }

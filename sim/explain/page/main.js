@@ -1,19 +1,5 @@
 // The page around the diagram: verdict, causes, logs, counts and plan.
 
-function el(tag, attributes = {}, ...children) {
-  const out = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith("on")) out.addEventListener(name.slice(2), value);
-    else if (value !== false && value !== null) out.setAttribute(name, value === true ? "" : value);
-  }
-  out.append(...children.filter((child) => child !== null));
-  return out;
-}
-const byId = (id) => document.getElementById(id);
-function fill(id, ...children) {
-  byId(id).replaceChildren(...children.filter((child) => child !== null));
-}
-
 class View {
   constructor() {
     this.violation = RUN.violation || null;
@@ -28,11 +14,12 @@ class View {
     this.shard =
       this.subject.shard !== null && this.subject.shard < RUN.shards ? this.subject.shard : busiest;
     this.index = this.subject.index;
-    this.agreed = /^(digest|audit)$/.test(CHECKER) ? lastAgreement(this.subject) : null;
+    this.agreed = /^(digest|audit)$/.test(checker()) ? lastAgreement(this.subject) : null;
     this.moment = this.first;
     this.unfolded = false;
     this.roles = this.rolesNow();
     this.diagram = new Diagram(byId("diagram"), this);
+    this.cluster = new ClusterView(byId("cluster"));
     this.controls();
     if (this.first) this.goToViolation();
     else this.choose(null, END);
@@ -97,17 +84,6 @@ class View {
     this.showLogs();
   }
 
-  // The tooltip.
-  tell(hit, event) {
-    const tip = byId("tip");
-    tip.hidden = !hit;
-    if (!hit) return;
-    tip.textContent = hit.words;
-    const room = document.documentElement.clientWidth;
-    tip.style.left = Math.max(8, Math.min(event.pageX + 14, room - tip.offsetWidth - 8)) + "px";
-    tip.style.top = event.pageY + 18 + "px";
-  }
-
   controls() {
     const select = byId("shard");
     for (let shard = 0; shard < RUN.shards; ++shard)
@@ -134,6 +110,9 @@ class View {
 
   showLogs() {
     const {before, at, words} = this.moment;
+    this.cluster.show(at, [this.shard]);
+    showFlights(byId("flights"), at, [this.shard]);
+    showTransactions(byId("transactions"), at);
     const same = [ELECTED, SERVED, ROLE, AUDITED].includes(STEPS.what[before]);
     const after = same ? before : this.moment.after;
     const logs = logsAt(this.shard, before),
@@ -267,10 +246,10 @@ function showVerdict(view) {
   if (first) fact("time", clock(first.at));
   fill(
     "verdict",
-    el("p", {class: "checker"}, "violated: ", el("b", {}, CHECKER)),
+    el("p", {class: "checker"}, "violated: ", el("b", {}, checker())),
     el("p", {class: "detail"}, REPORT.detail || REPORT.class),
-    DEMANDS[CHECKER]
-      ? el("p", {class: "demand"}, el("b", {}, "The rule: "), DEMANDS[CHECKER])
+    DEMANDS[checker()]
+      ? el("p", {class: "demand"}, el("b", {}, "The rule: "), DEMANDS[checker()])
       : null,
     first && first.words !== REPORT.detail
       ? el("p", {class: "demand"}, el("b", {}, "The step: "), first.words)
@@ -347,6 +326,7 @@ function showRun() {
   byId("plan").textContent = RUN.plan;
 }
 
+load(JSON.parse(byId("run").textContent));
 const view = new View();
 showVerdict(view);
 showCauses(view);

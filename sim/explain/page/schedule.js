@@ -21,5 +21,6 @@ function showSchedule() {
   if (STEPS.at.length === 0) {
     byId("diagram-panel").hidden = true;
     byId("columns").hidden = true;
+    byId("cluster-panel").hidden = true;
   }
 }

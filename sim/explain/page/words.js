@@ -1,7 +1,12 @@
 "use strict";
 // Descriptions of events, and of what each checker requires.
 
+/** @type {Record<string, string>} */
 const DEMANDS = {
+  balances:
+    "Every answer is that of some order of the requests, in which each takes effect between its " +
+    "start and its answer.",
+  two_phase: "All shards of a transaction commit it, or none does, and as its anchor has decided.",
   election: "A term of a shard has at most one leader, and a majority has voted for it on disk.",
   vote: "A node votes at most once in a term, and its term never decreases.",
   completeness: "A new leader has every entry that was committed before its term.",
@@ -83,7 +88,7 @@ const DEMANDS = {
   sum: "A site shows all of a transaction, or none of it.",
   content: "The bytes of an object match its ETag at both sites.",
   version: "A version names one write, at both sites.",
-  two_writers: "A standby or a fenced site takes no write.",
+  two_writers: "A standby or a fenced site takes no write, so only one site does at a time.",
   lost: "A site loses writes only by a promotion. The former primary lists these, and no others.",
   cut: "A cut has every entry that existed at its moment.",
   flushed: "Entries and files are removed only after the state that replaces them is flushed.",
@@ -120,6 +125,11 @@ const DEMANDS = {
   stop: "A node that is told to stop does so within 8 s.",
 };
 
+// The one that the run has violated.
+function checker() {
+  return (REPORT.class || "").split("/").pop();
+}
+
 const ROLES = ["follower", "asks for a trial vote", "candidate", "leader"];
 const ENDS = ["has stopped", "has halted", "was killed", "has lost power"];
 
@@ -149,6 +159,7 @@ const HELD_MESSAGES = ["requests of kind", "replies to requests of kind", "Raft 
 
 // For each fault: the nodes that it affects (none: all), its length in ms, and a description.
 const FAULTS = {
+  action: (a, b, c) => [a ? [a] : [], b, RUN.texts[c]],
   crash: (a, b) => [[a], 0, `node ${a} is to die at its ${nth(b)} disk call from now`],
   power: (a, b) => [[a], 0, `node ${a} is to lose power at its ${nth(b)} disk call from now`],
   power_all: (a, b) => [
@@ -251,6 +262,7 @@ const MESSAGES = {
   14: (m) => `heartbeat, term ${m.term}`,
   16: (m) => `answers a heartbeat, term ${m.term}`,
   17: (m) => `refuses a heartbeat, term ${m.term}`,
+  18: () => "hands its leadership over",
 };
 
 function messageWords(m) {

@@ -72,8 +72,9 @@ void SerialWorkload::burst_when_calm(Client& client) {
   constexpr MessageKind kAppends{MessageKind::Family::kRaft,
                                  static_cast<uint8_t>(raft::MessageType::kAppend)};
   const Duration delay = client.api.rng.duration_between(2ms, 20ms);
-  world_.chaos().set_delays(
-      [=](NodeId, MessageKind kind) { return kind == kAppends ? delay : Duration(0); });
+  world_.chaos().set_delays([=](NodeId /*sender*/, NodeId /*receiver*/, MessageKind kind) {
+    return kind == kAppends ? delay : Duration(0);
+  });
   for (size_t i = 0; i < kCalmBursts; ++i)
     burst(client);
   world_.chaos().set_delays(nullptr);

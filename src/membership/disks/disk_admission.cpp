@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/rule.h"
 
 namespace drumlin::membership {
 
@@ -39,6 +40,13 @@ rpc::Judgement refuse_other_disk(NodeId self, NodeId node, uint64_t known, uint6
           false};
 }
 
+bool names_other_disk(const placement::Registry& registry, NodeId node, uint64_t incarnation,
+                      DiskId disk) {
+  const auto found = registry.nodes.find(node);
+  return DRUMLIN_RULE("known-disk") && registry.names_disks && found != registry.nodes.end() &&
+         (found->second.incarnation != incarnation || found->second.disk != disk);
+}
+
 rpc::Judgement judge_disk(const placement::Registry& registry, NodeId self, NodeId node,
                           uint64_t incarnation, const rpc::Standing& standing) {
   DRUMLIN_CHECK(registry.names_disks);
@@ -48,7 +56,7 @@ rpc::Judgement judge_disk(const placement::Registry& registry, NodeId self, Node
   if (found == registry.nodes.end())
     return {{Code::kRefused, fmt::format("this cluster has no node {}", node.value())}};
   const uint64_t known = found->second.incarnation;
-  if (known == incarnation) return {};
+  if (known == incarnation || !DRUMLIN_RULE("known-disk")) return {};
   const bool is_fresh = standing.disk == rpc::Standing::Disk::kFresh;
   if (is_fresh && known == 0) return {};
   // Only a peer with such a registry has shown the cluster's own id, and so may be told to stop.

@@ -17,6 +17,10 @@ namespace drumlin::membership {
 rpc::Judgement judge_disk(const placement::Registry& registry, NodeId self, NodeId node,
                           uint64_t incarnation, const rpc::Standing& standing);
 
+// Whether the registry knows the node by another disk than the one that it runs on.
+bool names_other_disk(const placement::Registry& registry, NodeId node, uint64_t incarnation,
+                      DiskId disk);
+
 // The refusals by node `self`, also for the time before the registry names disks.
 rpc::Judgement refuse_removed(NodeId node);
 rpc::Judgement refuse_retired(NodeId self, NodeId node);

@@ -47,7 +47,7 @@ void Outbox::post(GroupId group, std::vector<raft::Message>& messages) {
   for (raft::Message& message : messages) {
     const NodeId to = message.to;
     const Duration delay =
-        injected_delay(services_.runtime.probes(), message.from,
+        injected_delay(services_.runtime.probes(), message.from, to,
                        {MessageKind::Family::kRaft, static_cast<uint8_t>(message.type)});
     if (delay > Duration(0)) {
       send_after(delay, std::move(message));

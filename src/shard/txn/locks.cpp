@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/rule.h"
 #include "shard/command.h"
 #include "shard/query.h"
 #include "shard/read_value.h"
@@ -155,7 +156,7 @@ bool Locks::refuse(const Claim& claim) const {
 }
 
 bool Locks::refuse(const std::vector<Claim>& claims) const {
-  return !free() &&
+  return DRUMLIN_RULE("prepared-locks") && !free() &&
          std::any_of(claims.begin(), claims.end(), [&](const Claim& c) { return refuse(c); });
 }
 

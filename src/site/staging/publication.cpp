@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/rule.h"
 #include "replica/time/time_bounds.h"
 
 namespace drumlin::site {
@@ -49,6 +50,7 @@ shard::SiteMoment end_publication(const SiteView& site) {
 }
 
 Duration wait_before_promotion(const SiteView& site, WallTime earliest) {
+  if (!DRUMLIN_RULE("promotion-waits")) return {};
   // The primary's clocks may be a little slow.
   const Duration whole = site.record.max_lag + (site.record.max_lag / 20) + 1s;
   // Even the earliest time follows a small step at once.

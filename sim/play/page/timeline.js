@@ -1,0 +1,67 @@
+// @ts-check
+// The events at which the reader can stop, in the order of their times.
+
+/** @typedef {{at: number, words: string}} Happening */
+
+const PHASES = /** @type {Record<string, string>} */ ({
+  prepare: "the nodes start",
+  clock: "the plan begins",
+  end: "the plan is over: from here on the simulator acts by itself",
+  judge: "the last checks run",
+});
+
+/**
+ * Heartbeats are left out, and so are the reads that nodes do for themselves.
+ * @param {number[]} shards
+ * @returns {Happening[]}
+ */
+function happeningsOf(shards) {
+  /** @type {Happening[]} */
+  const out = [];
+  /** @type {(table: Columns, each: (row: number) => void) => void} */
+  const forRows = (table, each) => rowsUntil(table, Infinity).forEach(each);
+  /** @type {(at: number, words: string, shard?: number) => void} */
+  const add = (at, words, shard) => {
+    const prefix = shard === undefined || shards.length === 1 ? "" : `${shardName(shard)}: `;
+    if (at >= 0) out.push({at, words: prefix + words});
+  };
+  forRows(NOTES, (row) => {
+    const text = RUN.texts[NOTES.text[row]];
+    add(NOTES.at[row], PHASES[text] ?? text);
+  });
+  if (RUN.script) forRows(STRUCK, (row) => add(STRUCK.at[row], RUN.texts[STRUCK.c[row]]));
+  else for (const fault of FAULTS_SEEN) add(fault.at, fault.text);
+  LIVES.forEach((lives, node) => {
+    for (const life of lives) {
+      add(life.from, `node ${node} starts`);
+      if (life.how >= 0) add(life.to, `node ${node} ${ENDS[life.how]}`);
+    }
+  });
+  forRows(REQUESTS, (row) => {
+    const at = REQUESTS.at[row], node = REQUESTS.node[row];
+    if (!RUN.script && !shards.includes(REQUESTS.shard[row])) return;
+    add(at, `a client asks node ${node}: ${RUN.texts[REQUESTS.text[row]]}`);
+    const told = RUN.script ? RUN.texts[REQUESTS.answer[row]] : requestWords(row);
+    if (REQUESTS.took[row] >= 0) add(at + REQUESTS.took[row], `the client of node ${node}: ${told}`);
+  });
+  forRows(CALLS, (row) => {
+    const {at, took, shard, from, to, label, words} = callFlight(row);
+    const reply = RUN.texts[CALLS.reply[row]];
+    // A node looks for a leader many times a second.
+    if (!shards.includes(shard) || ["not_leader", "unavailable"].includes(reply)) return;
+    add(at, words, shard);
+    const whose = from === to ? "its own replica" : `node ${to}`;
+    if (took >= 0) add(at + took, `node ${from} has the result of ${label} at ${whose}: ${reply}`, shard);
+  });
+  for (const shard of shards) {
+    for (const row of STEPS_OF[shard]) {
+      if (![HELD, SERVED, AUDITED].includes(STEPS.what[row]))
+        add(STEPS.at[row], stepWords(row), shard);
+    }
+    for (const row of SENT_OF[shard]) {
+      if (SENT.kind[row] < HEARTBEAT) add(SENT.at[row], messageFlight(row).words, shard);
+    }
+  }
+  if (RUN.violation) add(RUN.violation.at, `VIOLATION: ${REPORT.detail}`);
+  return out.sort((a, b) => a.at - b.at);
+}

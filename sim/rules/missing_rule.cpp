@@ -1,0 +1,16 @@
+#include "sim/rules/missing_rule.h"
+
+#include <utility>
+
+#include "base/rule.h"
+
+namespace drumlin::sim {
+
+MissingRule::MissingRule(std::string name)
+    : before_(std::exchange(switched_off_rule, std::move(name))) {}
+
+MissingRule::~MissingRule() {
+  switched_off_rule = std::move(before_);
+}
+
+}  // namespace drumlin::sim
