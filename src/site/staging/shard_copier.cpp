@@ -207,7 +207,12 @@ Result<bool> ShardCopier::stage(Page& page, shard::CopyProgress next, bool verif
       return Status(Code::kUnavailable, "shard " + std::to_string(shard_) + " has lost a copy");
     items.erase(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(reply.version));
     DRUMLIN_ASSIGN(fetched, fetch_body(items.front(), page, next));
-    if (!fetched) items.erase(items.begin());
+    if (!fetched) {
+      // Its parts may live on in the next version, so the primary would not call them dropped.
+      for (const shard::SourcePart& source : items.front().parts)
+        page.content.dropped.push_back(source.part.body);
+      items.erase(items.begin());
+    }
     whole = whole && fetched;
   }
   s_.c.runtime.probe("site.staged");
