@@ -13,7 +13,7 @@ concurrency:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 45
     container: debian:12
     permissions:
       contents: read
@@ -25,6 +25,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      # The simulator records the lessons.
+      - uses: ./.github/actions/toolchain
+      - run: tools/deps && cmake --preset release && ninja -C build/release drumlin-sim
       - run: python3 tests/docs/site_test.py
       - run: mkdocs build
       - uses: actions/upload-pages-artifact@v4

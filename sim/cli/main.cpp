@@ -227,7 +227,7 @@ Result<Plan> load_plan(const std::string& path, const std::string& without) {
       !(plan->has_site_clients() && other_work == 0)) {
     std::fprintf(
         stderr,
-        "drumlin-sim: %s has no op line, so its history, hosts and other workloads do not run\n",
+        "drumlin-sim: %s has no op line, so its history, hosts and other workloads cannot pass\n",
         path.c_str());
   }
   return plan;

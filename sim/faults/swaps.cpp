@@ -60,6 +60,8 @@ std::string DiskSwaps::why_not(const Fault& fault) const {
   // Other nodes would accept the fresh disk of a node that not all of them have met.
   if (fault.kind == FaultKind::kReplace && !cluster_.life(fault.a))
     return "the node was down, damaged, or not yet admitted";
+  if (fault.kind == FaultKind::kNewDisk && cluster_.nodes() == 1)
+    return "it has the only copy, which no cluster could survive";
   if (fault.kind == FaultKind::kNewDisk && !cluster_.takes_part(fault.a))
     return "the node was down, or not yet admitted";
   if (fault.kind == FaultKind::kRollback && !images_.contains(fault.a))

@@ -12,7 +12,7 @@ namespace {
 
 bool destroys_data(const Fault& fault) {
   constexpr std::array kKinds = {FaultKind::kDriveDies, FaultKind::kDriveRollback,
-                                 FaultKind::kRotFiles, FaultKind::kDiverge};
+                                 FaultKind::kRotFiles};
   return fault.damages_system_drive() || std::ranges::contains(kKinds, fault.kind) ||
          (fault.kind == FaultKind::kRemoveDrive && fault.c != 0);
 }
@@ -29,7 +29,7 @@ const Fault* first_swap(const Plan& plan) {
 }  // namespace
 
 bool loses_data(const Plan& plan) {
-  return std::ranges::any_of(plan.faults, destroys_data);
+  return std::ranges::any_of(plan.faults, destroys_data) || plan.has(FaultKind::kDiverge);
 }
 
 Destruction destruction_of(const Plan& plan) {

@@ -9,7 +9,7 @@
 
 namespace drumlin::sim {
 
-// Whether a fault destroys synced data.
+// Whether a fault destroys synced data, or makes a replica's state wrong.
 bool loses_data(const Plan& plan);
 
 struct Destruction {

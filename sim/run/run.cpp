@@ -150,8 +150,11 @@ class OneRun {
   }
 
   void check_digests() {
-    for (CheckedCluster* const site : sites_)
-      site->cluster().check_digests(/*converged=*/plan_.budget != 0 && !stuck());
+    for (CheckedCluster* const site : sites_) {
+      // Only all replicas together can outvote a wrong state.
+      const bool misses_a_node = site->plan().comeback != 0 && !site->may_come_back();
+      site->cluster().check_digests(/*converged=*/plan_.budget != 0 && !stuck() && !misses_a_node);
+    }
   }
 
   // The faults of the plan are over, so these stages have only those of their steps.

@@ -1,11 +1,9 @@
 #include "sim/script/balance_checker.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <deque>
-#include <ranges>
 #include <utility>
 
 #include "base/text/text.h"
@@ -13,7 +11,7 @@
 namespace drumlin::sim {
 namespace {
 
-constexpr size_t kMaxPossibilities = 5000;
+constexpr size_t kMaxPossibilities = 2000;
 constexpr size_t kRightAnswersNamed = 3;
 
 }  // namespace
@@ -26,109 +24,122 @@ std::string words_for(const Balances& balances, const std::vector<size_t>& keys)
   return join(each);
 }
 
-BalanceChecker::BalanceChecker() {
-  Balances first{};
-  first.fill(kFirstBalance);
-  allow({first});
-}
-
-void BalanceChecker::allow(const std::set<Balances>& states) {
-  for (const Balances& state : states)
-    possibilities_.insert({state, {}, {}});
-}
-
 void BalanceChecker::begin(size_t request, const Action& action) {
-  requests_.emplace(request, action);
+  requests_.emplace(request, Request{action, std::nullopt});
+  events_.push_back({Event::Kind::kBegin, request, {}});
 }
 
-BalanceChecker::Possibility BalanceChecker::after(Possibility before, size_t request,
-                                                  const Action& action) const {
+void BalanceChecker::allow(std::set<Balances> states) {
+  events_.push_back({Event::Kind::kAllow, 0, std::move(states)});
+}
+
+std::optional<BalanceChecker::Possibility> BalanceChecker::after(Possibility before,
+                                                                 size_t number) const {
+  const auto& [action, seen] = requests_.at(number);
   Balances& state = before.state;
   if (action.verb == Action::Verb::kPut) state.at(action.keys[0]) = action.number;
   if (action.verb == Action::Verb::kTransfer) {
     state.at(action.keys[0]) -= action.number;
     state.at(action.keys[1]) += action.number;
   }
-  if (unanswered_.contains(request)) {
-    before.lost.insert(request);
-  } else {
-    before.early.emplace(request, state);
+  for (const size_t key : action.keys) {
+    if (seen && seen->at(key) != state.at(key)) return std::nullopt;
   }
+  (seen ? before.early : before.lost).insert(number);
   return before;
 }
 
-// Breadth first. Of two possibilities that differ only in their unanswered writes, the one that has
-// used a subset of these can do all that the other can, so the other is dropped.
-BalanceChecker::Possibilities BalanceChecker::continuations() {
+// Breadth first, with two short cuts. A read takes effect as soon as it can, since that rules
+// nothing out. And of two possibilities that differ only in their unanswered writes, the one that
+// has used a subset of these can do all that the other can.
+BalanceChecker::Possibilities BalanceChecker::continuations(const Possibilities& from,
+                                                            const std::set<size_t>& open) {
+  const auto is_read = [this](size_t number) {
+    return requests_.at(number).action.verb == Action::Verb::kGet;
+  };
   Possibilities found;
   std::map<Possibility, std::vector<std::set<size_t>>> used;
-  std::deque<Possibility> queue(possibilities_.begin(), possibilities_.end());
+  std::deque<Possibility> queue(from.begin(), from.end());
   for (; !queue.empty() && !gave_up_; queue.pop_front()) {
-    const Possibility& next = queue.front();
+    Possibility& next = queue.front();
+    for (const size_t number : open) {
+      if (is_read(number)) next = after(next, number).value_or(next);
+    }
     auto& earlier = used[{next.state, next.early, {}}];
     const auto is_subset = [&](const auto& lost) { return std::ranges::includes(next.lost, lost); };
     if (std::ranges::any_of(earlier, is_subset)) continue;
     earlier.push_back(next.lost);
     found.insert(next);
-    past_.insert(next.state);
     gave_up_ = found.size() > kMaxPossibilities;
-    for (const auto& [request, action] : requests_) {
-      if (!next.early.contains(request) && !next.lost.contains(request))
-        queue.push_back(after(next, request, action));
+    for (const size_t number : open) {
+      if (is_read(number) || next.early.contains(number) || next.lost.contains(number)) continue;
+      if (auto further = after(next, number)) queue.push_back(std::move(*further));
     }
   }
   return found;
 }
 
-const std::set<Balances>& BalanceChecker::past() {
-  continuations();
-  return past_;
+bool BalanceChecker::is_explained(std::set<Balances>& reached) {
+  Possibility first;
+  first.state.fill(kFirstBalance);
+  Possibilities possible = {first};
+  std::set<size_t> open;
+  const auto go_on = [&] {
+    Possibilities all = continuations(std::exchange(possible, {}), open);
+    for (const Possibility& each : all)
+      reached.insert(each.state);
+    return all;
+  };
+  for (const Event& event : events_) {
+    for (const Balances& state : event.states)
+      possible.insert({state, {}, {}});
+    const auto request = requests_.find(event.request);
+    if (event.kind == Event::Kind::kBegin && request != requests_.end() &&
+        (request->second.seen || request->second.action.verb != Action::Verb::kGet)) {
+      open.insert(event.request);
+    }
+    if (event.kind != Event::Kind::kAnswer) continue;
+    for (Possibility each : go_on()) {
+      if (each.early.erase(event.request) > 0) possible.insert(std::move(each));
+    }
+    open.erase(event.request);
+  }
+  return !go_on().empty() || gave_up_;
+}
+
+std::set<Balances> BalanceChecker::past() {
+  std::set<Balances> reached;
+  is_explained(reached);
+  return reached;
 }
 
 std::string BalanceChecker::done(size_t request, const Balances& seen) {
-  const std::vector<size_t> keys = requests_.at(request).keys;
-  const std::string answer = words_for(seen, keys);
-  Possibilities matching;
-  std::set<std::string> right_answers;
-  for (Possibility possibility : continuations()) {
-    const auto effect = possibility.early.extract(request);
-    if (effect.empty()) continue;
-    const std::string right = words_for(effect.mapped(), keys);
-    right_answers.insert(right);
-    if (right == answer) matching.insert(std::move(possibility));
+  const std::vector<size_t>& keys = requests_.at(request).action.keys;
+  // Leaves the answer in the history if it is right.
+  const auto is_right = [&](const Balances& answer) {
+    std::set<Balances> ignored;
+    requests_.at(request).seen = answer;
+    events_.push_back({Event::Kind::kAnswer, request, {}});
+    return is_explained(ignored);
+  };
+  const auto take_back = [&] {
+    requests_.at(request).seen.reset();
+    events_.pop_back();
+  };
+  if (is_right(seen)) return {};
+  take_back();
+  std::set<std::string> tried;
+  std::vector<std::string> right_answers;
+  for (const Balances& state : past()) {
+    if (right_answers.size() > kRightAnswersNamed) break;
+    if (!tried.insert(words_for(state, keys)).second) continue;
+    if (is_right(state)) right_answers.push_back(words_for(state, keys));
+    take_back();
   }
-  if (matching.empty() && !gave_up_) {
-    unanswered(request);
-    return fmt::format("the answer is {}, but after the earlier answers it can only be {}{}",
-                       answer,
-                       fmt::join(right_answers | std::views::take(kRightAnswersNamed), "; or "),
-                       right_answers.size() > kRightAnswersNamed ? "; or others" : "");
-  }
-  possibilities_ = std::move(matching);
-  requests_.erase(request);
-  return {};
-}
-
-// If earlier answers have shown its effect, no possibility is left. The next answer is then wrong.
-void BalanceChecker::refused(size_t request) {
-  const bool writes = requests_.at(request).verb != Action::Verb::kGet;
-  requests_.erase(request);
-  Possibilities left;
-  for (Possibility possibility : possibilities_) {
-    if (possibility.early.erase(request) == 0 || !writes) left.insert(std::move(possibility));
-  }
-  possibilities_ = std::move(left);
-}
-
-void BalanceChecker::unanswered(size_t request) {
-  if (requests_.at(request).verb == Action::Verb::kGet) return refused(request);
-  unanswered_.insert(request);
-  Possibilities changed;
-  for (Possibility possibility : possibilities_) {
-    if (possibility.early.erase(request) > 0) possibility.lost.insert(request);
-    changed.insert(std::move(possibility));
-  }
-  possibilities_ = std::move(changed);
+  if (right_answers.empty()) return "an earlier answer has shown the effect of a refused write";
+  if (right_answers.size() > kRightAnswersNamed) right_answers.back() = "others";
+  return fmt::format("the answer is {}, but after the earlier answers it can only be {}",
+                     words_for(seen, keys), join(right_answers, "; or "));
 }
 
 }  // namespace drumlin::sim

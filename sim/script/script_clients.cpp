@@ -194,7 +194,7 @@ bool ScriptClients::request(ApiClient& client, const Action& action) {
                                wrong);
     return true;
   }
-  has_no_effect(answer) ? checker.refused(number) : checker.unanswered(number);
+  if (has_no_effect(answer)) checker.refused(number);
   const bool is_explained =
       !answer.is_definite() || (answer.status == kForbidden && nodes_.has_standby());
   const std::string wrong = is_explained ? "" : "nothing explains this answer: " + answer.body;

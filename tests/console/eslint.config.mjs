@@ -38,7 +38,7 @@ export default [
     },
   },
   {
-    files: ["src/console/assets/**"],
+    files: ["src/console/assets/**", "sim/**"],
     languageOptions: { globals: globals.browser },
     rules: {
       "no-restricted-syntax": ["error", {
@@ -46,6 +46,12 @@ export default [
         message: "Names and values must stay text. Build elements with h().",
       }],
     },
+  },
+  {
+    // These are parts of one script, and share their globals. tsc finds the undefined ones.
+    files: ["sim/**"],
+    languageOptions: { sourceType: "script" },
+    rules: { "no-undef": "off", "no-unused-vars": ["error", { vars: "local" }] },
   },
   {
     // Tests run in Node, and pass functions to the browser.

@@ -60,6 +60,9 @@ class Site(unittest.TestCase):
             raise AssertionError(done.stdout)
         # 404.html has absolute links, because it is shown at any address.
         cls.pages = {path: Page(path) for path in sorted(cls.site.rglob("*.html")) if path.name != "404.html"}
+        # The script of this page takes a lesson's name for an anchor.
+        if lessons := cls.pages.get(cls.site / hooks.LESSONS_PAGE):
+            lessons.ids |= {path.stem.partition("-")[2] for path in (ROOT / "scenarios/lessons").glob("*.plan")}
 
     def assert_none(self, findings: list[str]) -> None:
         self.assertFalse(findings, "\n" + "\n".join(findings))
@@ -76,6 +79,12 @@ class Site(unittest.TestCase):
                 if not target.exists() or (url.fragment and url.fragment not in self.pages[target].ids):
                     findings.append(f"{path.relative_to(self.site)}: {link}")
         self.assert_none(findings)
+
+    @unittest.skipUnless(hooks.simulator(ROOT), "needs drumlin-sim")
+    def test_the_lessons_are_recorded(self) -> None:
+        links = {link for link in self.pages[self.site / "LEARNING.html"].links if link.startswith(hooks.LESSONS_PAGE)}
+        self.assertEqual(len(links), 8)
+        self.assertIn('"recordings":{"election":', (self.site / hooks.LESSONS_PAGE).read_text(encoding="utf-8"))
 
     def test_nothing_is_loaded_from_elsewhere(self) -> None:
         loaded = [link for page in self.pages.values() for link in page.loaded]

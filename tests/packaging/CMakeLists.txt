@@ -9,7 +9,7 @@ add_test(NAME package_build COMMAND tools/package --out ${dist} WORKING_DIRECTOR
 add_test(NAME package_build_image COMMAND tools/image --out ${dist}/drumlin.oci.tar WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(package_build PROPERTIES FIXTURES_SETUP packages TIMEOUT 1800)
 set_tests_properties(package_build_image PROPERTIES FIXTURES_SETUP image TIMEOUT 1800 DEPENDS package_build)
-foreach(name IN ITEMS deb image cluster libraries)
+foreach(name IN ITEMS deb image cluster libraries lessons)
   add_test(NAME package_${name}
     COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/${name}_test.py
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -17,7 +17,7 @@ foreach(name IN ITEMS deb image cluster libraries)
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endforeach()
 set_tests_properties(package_build package_build_image package_deb package_image package_cluster package_libraries
-  PROPERTIES LABELS "package;venv" RUN_SERIAL ON)
+  package_lessons   PROPERTIES LABELS "package;venv" RUN_SERIAL ON)
 # Needs neither root nor the image.
 add_test(NAME package_helm
   COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/helm_test.py

@@ -40,7 +40,7 @@ set_tests_properties(sim_growth_test PROPERTIES LABELS scenarios TIMEOUT 900)
 drumlin_test(
   NAME sim_check_test
   SOURCES access_test.cpp advice_test.cpp audit_checker_test.cpp history_test.cpp quiescence_checker_test.cpp plan_test.cpp raft_checker_test.cpp
-          register_checker_test.cpp service_checker_test.cpp site_plan_test.cpp
+          register_checker_test.cpp script_test.cpp service_checker_test.cpp site_plan_test.cpp
   DEPS base observe raft shard sim/run sim/plan)
 
 drumlin_test(
@@ -98,17 +98,21 @@ endfunction()
 set(venv_python ${PROJECT_SOURCE_DIR}/build/venv/bin/python)  # with PyYAML and Node.js
 sim_test(cli ${venv_python} tests/sim/cli_test.py)
 sim_test(explain ${venv_python} tests/sim/explain_test.py)
+sim_test(play ${Python3_EXECUTABLE} tests/sim/play_test.py $<TARGET_FILE:drumlin>)
+sim_test(written_plans ${Python3_EXECUTABLE} tests/sim/written_plans_test.py 30)
+sim_test(play_page ${venv_python} tests/sim/play_page_test.py)
 sim_test(seeds ${simulator} swarm --seeds 1001..1030)
 sim_test(swarm ${Python3_EXECUTABLE} tests/sim/swarm_test.py ${simulator} 80)
 sim_test(corpus ${Python3_EXECUTABLE} tests/sim/corpus_test.py ${simulator})
 sim_test(stall ${Python3_EXECUTABLE} tests/sim/stall_test.py ${simulator})
 sim_test(scenarios ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 1)
 sim_test(determinism ${simulator} check-determinism --seeds 1..4)
-set_property(TEST sim_cli sim_explain APPEND PROPERTY LABELS venv)
+set_property(TEST sim_cli sim_explain sim_play_page APPEND PROPERTY LABELS venv)
+set_tests_properties(sim_play_page PROPERTIES SKIP_RETURN_CODE 77)  # without Chromium
 # These run one simulator at a time.
-set_tests_properties(sim_cli sim_explain sim_stall PROPERTIES PROCESSORS 2)
+set_tests_properties(sim_cli sim_explain sim_play sim_play_page sim_stall sim_written_plans PROPERTIES PROCESSORS 2)
 # Every run of continuous integration has these, but tools/test without options does not wait for them.
-set_property(TEST sim_cli sim_corpus sim_scenarios sim_swarm APPEND PROPERTY LABELS slow)
+set_property(TEST sim_cli sim_corpus sim_play_page sim_scenarios sim_swarm APPEND PROPERTY LABELS slow)
 
 # The long forms are parts of tools/test --all, which continuous integration runs in turn.
 function(sim_part part name)
@@ -116,6 +120,7 @@ function(sim_part part name)
   set_tests_properties(sim_${name} PROPERTIES LABELS "${part};drumlin-sim" TIMEOUT 1200)
 endfunction()
 sim_part(swarm swarm_long ${Python3_EXECUTABLE} tests/sim/swarm_test.py ${simulator} 400)
+sim_part(swarm written_plans_long ${Python3_EXECUTABLE} tests/sim/written_plans_test.py 500)
 sim_part(swarm corpus_all ${simulator} corpus verify)
 sim_part(scenarios scenarios_long ${Python3_EXECUTABLE} tests/sim/scenarios_test.py ${simulator} 60)
 # The tester tested: other mutants for each commit.

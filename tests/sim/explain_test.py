@@ -89,10 +89,9 @@ class Explain(unittest.TestCase):
         self.assertIn("&", texts)
 
     def test_a_violation_is_marked(self) -> None:
-        # A core without a majority is refused when the clients have ended.
-        code, report, raw = self.explain(ODD_KEYS + "core 1\n")
+        code, report, raw = self.explain(ODD_KEYS + "without sync-before-ack\n")
         data = json.loads(raw)
-        self.assertEqual((code, report["class"]), (12, "crash/halt"))
+        self.assertEqual((code, report["class"]), (10, "safety/gate"))
         self.assertEqual(data["violation"]["steps"], len(rows(data, "steps")))
         self.assertGreater(data["violation"]["at"], 0)
 
@@ -112,11 +111,9 @@ class Explain(unittest.TestCase):
         """What the page's script makes of this data: the value of a JavaScript expression."""
         data = self.directory / "data.json"
         data.write_text(raw)
-        element = f'{{textContent: require("fs").readFileSync({json.dumps(str(data))}, "utf8")}}'
         parts = "".join((PARTS / f"{part}.js").read_text() for part in ("words", "data", "logs", "causes"))
         script = self.directory / "ask.js"
-        script.write_text(f"globalThis.document = {{getElementById: () => ({element})}};\n{parts}\n"
-                          f"console.log(JSON.stringify({question}));")
+        script.write_text(f"{parts}\nload(require({json.dumps(str(data))}));\nconsole.log(JSON.stringify({question}));")
         process = subprocess.run([str(NODE), script], capture_output=True, text=True, check=False)
         self.assertEqual(process.returncode, 0, process.stderr)
         return json.loads(process.stdout)
@@ -135,8 +132,9 @@ class Explain(unittest.TestCase):
 
     @needs_node
     def test_the_script_finds_what_led_to_a_violation(self) -> None:
-        _, _, raw = self.explain(ODD_KEYS + "core 1\n")
+        _, _, raw = self.explain(ODD_KEYS)
         told = self.ask(raw, """(() => {
+          RUN.violation = {steps: STEPS.length, messages: SENT.length, at: END};
           const subject = subjectOf("node 2, shard 1, index 3: gone");
           return {subject, causes: causesOf(subject, momentOfViolation(subject)).map((c) => [c.at, c.words])};
         })()""")
@@ -151,7 +149,7 @@ class Explain(unittest.TestCase):
 
     @needs_node
     def test_the_script_finds_the_request_that_a_violation_names(self) -> None:
-        _, _, raw = self.explain(ODD_KEYS + "core 1\n")
+        _, _, raw = self.explain(ODD_KEYS)
         requests = rows(json.loads(raw), "requests")
         for row in (0, 4, len(requests) - 1):
             begun = sum(request[0] for request in requests[:row + 1]) / 1e6 + 1  # each has the difference

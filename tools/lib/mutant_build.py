@@ -71,6 +71,10 @@ class Build:
         commands = [shlex.split(line) for line in listed.stdout.splitlines()]
         self.units = [Unit(tuple(words), self._sources(folder / words[-1])) for words in commands
                       if words[-2:-1] == ["-c"] and words[-1].endswith(".cpp")]
+        # The simulator links its own copies of the files that have switches for rules (cmake/Rooms.cmake).
+        copies = [unit for unit in self.units if "-DDRUMLIN_RULE_SWITCHES" in unit.command]
+        copied = {unit.sources for unit in copies}
+        self.units = [unit for unit in self.units if unit in copies or unit.sources not in copied]
         self._link = [word for word in next(words for words in reversed(commands) if program in words)
                       if word not in (":", "&&")]
         self._locks: dict[str, threading.Lock] = collections.defaultdict(threading.Lock)

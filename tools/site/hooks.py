@@ -2,11 +2,15 @@
 
 Files outside docs/ that a page links to are copied to source/: Markdown as pages, others as plain text. A link to a
 directory leads to its README.md, or becomes text. The indentation of lists is adapted to Python-Markdown.
+
+If the simulator is built, it records its lessons into lessons.html, and a link to a lesson's plan leads there.
 """
 
 import logging
+import os
 import posixpath
 import re
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -15,6 +19,13 @@ LOG = logging.getLogger("mkdocs.hooks")  # a warning fails a strict build
 # Code comes first, so that what looks like a link in it is skipped.
 CODE_OR_LINK = re.compile(r"`[^`\n]+`|(?P<image>!?)\[(?P<text>[^\]]*)\]\((?P<target>[^)\s]+)\)")
 ITEM = re.compile(r" *(?:-|\d+\.) +(?=\S)")
+LESSON = re.compile(r"scenarios/lessons/\d+-([\w-]+)\.plan")
+LESSONS_PAGE = "lessons.html"
+
+
+def simulator(root: Path) -> Path | None:
+    path = Path(os.environ.get("DRUMLIN_SIM_BINARY", root / "build/release/bin/drumlin-sim"))
+    return path if path.is_file() else None
 
 
 def site_path(path: str) -> str:
@@ -40,8 +51,12 @@ def with_links(root: Path, page: str, markdown: str, linked: Callable[[str], obj
         if path.startswith("../") or not (root / path).is_file():
             LOG.warning("%s: the link to %s leads nowhere", page, found["target"])
             return found["text"]
-        linked(path)
-        target = posixpath.relpath(site_path(path), posixpath.dirname(site_path(page)) or ".")
+        place = site_path(path)
+        if (lesson := LESSON.fullmatch(path)) and simulator(root):
+            place, mark, anchor = LESSONS_PAGE, "#", lesson[1]
+        else:
+            linked(path)
+        target = posixpath.relpath(place, posixpath.dirname(site_path(page)) or ".")
         return f"{found['image']}[{found['text']}]({target}{mark}{anchor})"
 
     return CODE_OR_LINK.sub(replace, markdown)
@@ -93,6 +108,14 @@ def on_files(files: Any, config: Any) -> Any:
         page = pages.pop()
         with_links(root, page, (root / page).read_text(encoding="utf-8"), add)
     return files
+
+
+def on_post_build(config: Any) -> None:
+    program = simulator(root_of(config))
+    if program is None:
+        LOG.info("the site has no recorded lessons, because drumlin-sim is not built")
+    elif subprocess.run([program, "play", "--record", Path(config["site_dir"], LESSONS_PAGE)], check=False).returncode:
+        LOG.warning("%s could not record the lessons: build it again", program)
 
 
 def on_env(env: Any, files: Any, **_: Any) -> Any:

@@ -2,6 +2,7 @@
 // ClusterView: draws the nodes with their roles, the links, and the messages on them.
 
 /** @typedef {{x: number, y: number}} Point */
+/** @typedef {Point & {width: number}} Area that of a label, by its centre */
 
 const BOX_WIDTH = 196;
 const BOX_LINE = 18;
@@ -22,6 +23,8 @@ class ClusterView {
     /** @type {Map<number, Point>} */
     this.centres = new Map();
     this.boxHeight = 0;
+    this.top = 0;
+    this.bottom = 0;
     this.selected = 0;
     // Not on "click", because the picture may be redrawn while the button is down.
     this.picture.addEventListener("pointerdown", (event) => {
@@ -47,13 +50,15 @@ class ClusterView {
     const flights = flightsAt(at, shards);
     const links = nodes.flatMap((node) => nodes.filter((other) => other !== node).map(
       (other) => ({node, other})));
+    /** @type {Area[]} */
+    const taken = [];
     update(
       this.picture,
       ...links.filter(({node, other}) => node < other).map(
-        ({node, other}) => this.link(node, other, blocked)),
+        ({node, other}) => this.link(node, other, blocked, taken)),
       ...nodes.map((node, i) => this.box(node, at, lines[i])),
       ...links.flatMap(({node, other}) => this.traffic(
-        flights.filter((flight) => flight.from === node && flight.to === other), at)),
+        flights.filter((flight) => flight.from === node && flight.to === other), at, taken)),
     );
     this.picture.setAttribute("aria-label",
       `${plural(nodes.length, "node")} and the messages between them. The tables have the same.`);
@@ -76,9 +81,10 @@ class ClusterView {
     const points = [...this.centres.values()];
     const half = Math.max(280, ...points.map(({x}) => Math.abs(x) + BOX_WIDTH / 2)) + 4;
     const margin = this.boxHeight / 2 + 18;
-    const top = Math.min(0, ...points.map(({y}) => y)) - margin;
-    const bottom = Math.max(0, ...points.map(({y}) => y)) + margin;
-    this.picture.setAttribute("viewBox", `${-half} ${top} ${2 * half} ${bottom - top}`);
+    this.top = Math.min(0, ...points.map(({y}) => y)) - margin;
+    this.bottom = Math.max(0, ...points.map(({y}) => y)) + margin;
+    const box = [-half, this.top, 2 * half, this.bottom - this.top];
+    this.picture.setAttribute("viewBox", box.join(" "));
   }
 
   /**
@@ -102,15 +108,17 @@ class ClusterView {
    * @param {number} node
    * @param {number} other
    * @param {Set<string>} blocked
+   * @param {Area[]} taken
    */
-  link(node, other, blocked) {
+  link(node, other, blocked, taken) {
     const [a, middle, b] = [0, 0.5, 1].map((part) => this.pointOn(node, other, part));
     const ends = {x1: a.x, y1: a.y, x2: b.x, y2: b.y};
     const forth = blocked.has(`${node} ${other}`), back = blocked.has(`${other} ${node}`);
     const words = forth && back ? "✕ cut" : forth ? `✕ ${node}→${other}` : `✕ ${other}→${node}`;
-    return svg("g", {class: forth || back ? "link blocked" : "link", "data-nodes": `${node} ${other}`},
+    const style = forth || back ? "link blocked" : "link";
+    return svg("g", {class: style, "data-nodes": `${node} ${other}`},
       svg("line", {...ends, class: "reach"}), svg("line", ends),
-      forth || back ? this.label(middle, words, "block") : null);
+      forth || back ? this.label(middle, words, "block", taken) : null);
   }
 
   /**
@@ -140,13 +148,13 @@ class ClusterView {
   /**
    * @param {Flight[]} flights in one direction of one link
    * @param {number} at
+   * @param {Area[]} taken
    */
-  traffic(flights, at) {
+  traffic(flights, at, taken) {
     const out = [];
-    /** @type {Point[]} */
-    const taken = [];
+    let labels = 0;
     for (const flight of flights.toReversed()) {
-      const isCall = flight.kind === "request", isLost = flight.took < 0;
+      const isCall = flight.kind === "request", isLost = flight.took < 0 && !isCall;
       const isLate = !isCall && flight.took > USUAL_FLIGHT;
       const travel = isLost ? 2 * LOST_FLIGHT : isLate ? LOST_FLIGHT / 2 : flight.took;
       const began = isLost ? flight.at : flight.at + flight.took - travel;
@@ -154,28 +162,43 @@ class ClusterView {
       if (!flight.label) {
         const {x, y} = this.pointOn(flight.from, flight.to, part);
         if (!isLate) out.push(svg("circle", {cx: x, cy: y, r: 3, class: "heartbeat"}));
-      } else if (taken.length < LABELS_ON_LINK) {
-        const mark = isCall ? "" : isLost ? "✕ " : isLate && at < began ? "late: " : "";
+      } else if (++labels <= LABELS_ON_LINK) {
+        const mark = isLost ? "✕ " : isLate && at < began ? "held: " : "";
         const words = `${mark}${flight.label} →${flight.to}`;
-        const point = this.pointOn(flight.from, flight.to, part, words.length * LETTER_WIDTH + 10);
-        if (taken.some(({y}) => Math.abs(y - point.y) < LABEL_HEIGHT))
-          point.y = taken[0].y + (flight.from < flight.to ? 1 : -1) * -(LABEL_HEIGHT + 1);
-        taken.push(point);
-        out.push(this.label(point, words, isCall ? "call" : isLost ? "block" : "message"));
+        const point = this.pointOn(flight.from, flight.to, part, labelWidth(words));
+        out.push(this.label(point, words, isCall ? "call" : isLost ? "block" : "message", taken));
       }
     }
     return out;
   }
 
   /**
-   * @param {Point} centre
+   * Draws it at the nearest free place above or below `wanted`, and adds that to `taken`. If there
+   * is none, the list of messages must do.
+   * @param {Point} wanted
    * @param {string} words
    * @param {string} style
+   * @param {Area[]} taken
    */
-  label({x, y}, words, style) {
-    const width = words.length * LETTER_WIDTH + 10;
+  label({x, y: wantedY}, words, style, taken) {
+    const width = labelWidth(words);
+    /** @type {(y: number, other: Area, height: number) => boolean} */
+    const covers = (y, other, height) => Math.abs(other.x - x) < (other.width + width) / 2 &&
+      Math.abs(other.y - y) < (height + LABEL_HEIGHT) / 2;
+    const boxes = [...this.centres.values()].map((centre) => ({...centre, width: BOX_WIDTH}));
+    const y = [0, 10, -10, 20, -20, 30, -30, 40, -40].map((by) => wantedY + by).find((each) =>
+      this.top + LABEL_HEIGHT / 2 <= each && each + LABEL_HEIGHT / 2 <= this.bottom &&
+      !taken.some((other) => covers(each, other, LABEL_HEIGHT)) &&
+      !boxes.some((box) => covers(each, box, this.boxHeight)));
+    if (y === undefined) return null;
+    taken.push({x, y, width});
     return svg("g", {class: `label ${style}`},
       svg("rect", {x: x - width / 2, y: y - LABEL_HEIGHT / 2, width, height: LABEL_HEIGHT, rx: 9}),
       svg("text", {x, y: y + 4}, words));
   }
+}
+
+/** @param {string} words */
+function labelWidth(words) {
+  return words.length * LETTER_WIDTH + 10;
 }

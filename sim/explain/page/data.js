@@ -9,12 +9,25 @@
 let RUN;
 /** @type {any} */
 let REPORT;
-/** @type {Columns} */
-let STEPS, SENT, PROCESSES, STRUCK, CUTS, REQUESTS, NOTES, CALLS, TRANSACTIONS, WRONG, MEMBERS;
+let STEPS = columns([], "at", 0);
+let SENT = columns([], "at", 0);
+let PROCESSES = columns([], "at", 0);
+let STRUCK = columns([], "at", 0);
+let CUTS = columns([], "at", 0);
+let REQUESTS = columns([], "at", 0);
+let NOTES = columns([], "at", 0);
+let CALLS = columns([], "at", 0);
+let TRANSACTIONS = columns([], "at", 0);
+let WRONG = columns([], "at", 0);
+let MEMBERS = columns([], "at", 0);
 /** @type {number[][]} the rows of each shard */
-let STEPS_OF, SENT_OF;
-/** @type {Life[][]} by node: when it ran, and when it was paused */
-let LIVES, PAUSES;
+let STEPS_OF;
+/** @type {number[][]} */
+let SENT_OF;
+/** @type {Life[][]} by node: when it ran */
+let LIVES;
+/** @type {Life[][]} */
+let PAUSES;
 /** @type {SeenFault[]} */
 let FAULTS_SEEN;
 /** @type {Map<string, number>} the command of each entry, by shard, index and term */
@@ -68,6 +81,7 @@ function beginOfPhase(notes, phase) {
   return row < 0 ? null : notes.at[row];
 }
 
+/** @returns {Columns} */
 function columns(cells, header, origin) {
   const names = header.split(" ");
   const length = cells.length / names.length;

@@ -69,14 +69,16 @@ function showReplicas(parent, at, shards) {
 function showFlights(parent, at, shards, onHold) {
   const all = flightsAt(at, shards);
   const flights = all.filter((flight) => flight.label || flight.took <= USUAL_FLIGHT);
-  const shown = flights.toSorted((a, b) => Number(!a.label) - Number(!b.label)).slice(0, ROWS_SHOWN);
+  const heartbeatsLast = flights.toSorted((a, b) => Number(!a.label) - Number(!b.label));
+  const shown = heartbeatsLast.slice(0, ROWS_SHOWN);
   const items = shown.map((flight) => {
     const isLate = flight.took > USUAL_FLIGHT && flight.kind !== "request";
     const fate = flight.kind === "request" ? "no reply yet"
       : flight.took < 0 ? "never arrives" : isLate ? `delayed by ${span(flight.took)}` : "";
-    const hold = onHold && flight.kind && el("button",
-      {"aria-label": `Hold: ${flight.words}`, "data-sent": flight.at, onclick: () => onHold(flight)},
-      "Hold");
+    // The time keeps update() from reusing the button of an earlier message.
+    const names = {"aria-label": `Hold: ${flight.words}`, "data-sent": flight.at};
+    const hold = onHold && flight.kind &&
+      el("button", {...names, onclick: () => onHold(flight)}, "Hold");
     return el("li", {}, el("span", {}, `${shardName(flight.shard)}, ${flight.words}`,
       fate ? el("em", {}, ` (${fate})`) : null), hold || null);
   });
@@ -104,8 +106,8 @@ function showTransactions(parent, at) {
         el("td", {class: `outcome ${state.split(":")[0]}`}, state),
         el("td", {}, locks || "—")));
   });
-  update(parent, rows.length
-    ? listTable(["attempt", "shard", "writes", "state", "locks"], rows) : nothing("None so far."));
+  const headings = ["attempt", "shard", "writes", "state", "locks"];
+  update(parent, rows.length ? listTable(headings, rows) : nothing("None so far."));
 }
 
 /**
@@ -127,6 +129,6 @@ function showRequests(parent, at) {
       el("td", {class: `told ${style}`}, isOpen ? mark : mark + told,
         wrong >= 0 ? el("small", {}, RUN.texts[WRONG.text[wrong]]) : null));
   });
-  update(parent,
-    rows.length ? listTable(["sent", "request", "the client was told"], rows) : nothing("None so far."));
+  const headings = ["sent", "request", "the client was told"];
+  update(parent, rows.length ? listTable(headings, rows) : nothing("None so far."));
 }

@@ -41,6 +41,8 @@ audit_ms 0
 duration_ms 20000
 at 0 get 1 anna bill cleo
 `;
+const INVITATION = "This is the real code of Drumlin, on simulated machines. Choose a node, ask " +
+  "it something or break it, and press Play. You can go back in time, and act differently there.";
 const WITHOUT_LINE = /^[ \t]*without[ \t]+(\S+)[^\n]*\n?/m;
 
 /**
@@ -54,14 +56,16 @@ function draftOf(text) {
 
 /** @param {Draft} draft */
 function textOf({base, added, without}) {
-  return base + [...added, ...(without ? [`without ${without}`] : [])].map((l) => `${l}\n`).join("");
+  const lines = without ? [...added, `without ${without}`] : added;
+  return base + lines.map((line) => `${line}\n`).join("");
 }
 
 class Playground {
   /** @param {Setup} setup */
   constructor(setup) {
     this.setup = setup;
-    this.controls = new Controls(setup, (action, at) => this.act(action, at), () => this.stage.show());
+    this.controls = new Controls(setup, (action, at) => this.act(action, at),
+      () => this.stage.show());
     /** @type {Stage} */
     this.stage = new Stage(this.controls);
     /** @type {Lesson | undefined} */
@@ -107,7 +111,8 @@ class Playground {
   open() {
     const {lessons, recordings, plan} = this.setup;
     const name = location.hash.slice(1) || this.setup.lesson;
-    const lesson = lessons.find((each) => each.name === name) ?? (recordings ? lessons[0] : undefined);
+    const fallback = recordings ? lessons[0] : undefined;
+    const lesson = lessons.find((each) => each.name === name) ?? fallback;
     this.lesson = lesson;
     this.step = 0;
     this.stage.wanted = lesson?.shards ?? null;
@@ -116,14 +121,12 @@ class Playground {
       else link.removeAttribute("aria-current");
     }
     fill("title", lesson?.title ?? "Free play");
-    fill("question", lesson?.question ?? "This is the real code of Drumlin, on simulated machines. " +
-      "Choose a node, ask it something or break it, and press Play. You can go back in time, " +
-      "and act differently there.");
+    fill("question", lesson?.question ?? INVITATION);
     byId("lesson").hidden = !lesson;
     byId("rule-choice").hidden = Boolean(lesson);
     if (lesson) inputById("rule").value = lesson.rule;
-    const draft = this.drafts.get(lesson?.name ?? "") ?? draftOf(lesson?.plan ?? (plan || FREE_PLAN));
-    this.run(draft, lesson?.steps[0].at ?? 0);
+    const first = draftOf(lesson?.plan ?? (plan || FREE_PLAN));
+    this.run(this.drafts.get(lesson?.name ?? "") ?? first, lesson?.steps[0].at ?? 0);
   }
 
   /**

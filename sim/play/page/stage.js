@@ -41,8 +41,9 @@ class Stage {
     byId("back").addEventListener("click", () => player.stepBack());
     byId("play").addEventListener("click", () => player.toggle());
     byId("step").addEventListener("click", () => player.step());
-    byId("time").addEventListener("input", () => player.seek(Number(inputById("time").value) * 1e3));
-    byId("speed").addEventListener("change", () => (player.speed = Number(inputById("speed").value)));
+    const [time, speed] = ["time", "speed"].map(inputById);
+    time.addEventListener("input", () => player.seek(Number(time.value) * 1e3));
+    speed.addEventListener("change", () => (player.speed = Number(speed.value)));
     byId("shard").addEventListener("change", () => {
       this.shard = Number(inputById("shard").value);
       this.chooseShards();

@@ -42,7 +42,8 @@ function happeningsOf(shards) {
     if (!RUN.script && !shards.includes(REQUESTS.shard[row])) return;
     add(at, `a client asks node ${node}: ${RUN.texts[REQUESTS.text[row]]}`);
     const told = RUN.script ? RUN.texts[REQUESTS.answer[row]] : requestWords(row);
-    if (REQUESTS.took[row] >= 0) add(at + REQUESTS.took[row], `the client of node ${node}: ${told}`);
+    const took = REQUESTS.took[row];
+    if (took >= 0) add(at + took, `the client of node ${node}: ${told}`);
   });
   forRows(CALLS, (row) => {
     const {at, took, shard, from, to, label, words} = callFlight(row);
@@ -51,7 +52,7 @@ function happeningsOf(shards) {
     if (!shards.includes(shard) || ["not_leader", "unavailable"].includes(reply)) return;
     add(at, words, shard);
     const whose = from === to ? "its own replica" : `node ${to}`;
-    if (took >= 0) add(at + took, `node ${from} has the result of ${label} at ${whose}: ${reply}`, shard);
+    if (took >= 0) add(at + took, `node ${from}: ${label} at ${whose} ends: ${reply}`, shard);
   });
   for (const shard of shards) {
     for (const row of STEPS_OF[shard]) {
