@@ -55,7 +55,7 @@ drumlin_version_text(drumlin_sim_version sim/run)
 target_link_libraries(drumlin_sim_run PUBLIC drumlin_sim_version_text)
 
 # The pages of `explain` and `play`, with their parts as literals.
-file(GLOB files CONFIGURE_DEPENDS explain/page/* play/page/*)
+file(GLOB files CONFIGURE_DEPENDS explain/page/* cli/play/page/*)
 list(FILTER files INCLUDE REGEX "/[a-z_]+\\.(html|css|js)$")
 foreach(file IN LISTS files)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
@@ -79,7 +79,7 @@ configure_file(explain/parts.cpp.in explain/parts.cpp @ONLY)
 drumlin_room(
   NAME sim/explain COLD FOLDERS explain
   GENERATED ${CMAKE_CURRENT_BINARY_DIR}/explain/parts.cpp
-  DEPS base raft shard sim/rigs/raft sim/run sim/plan sim/runtime
+  DEPS base node raft router shard sim/rigs/raft sim/run sim/plan sim/runtime
   LIBS fmt::fmt Boost::json)
 
 # The names of what a campaign can reach, from all sources.
@@ -100,24 +100,19 @@ foreach(file IN LISTS files)
 endforeach()
 configure_file(cli/edges/texts.cpp.in edge_plan_texts.cpp @ONLY)
 
-drumlin_room(
-  NAME sim/cli COLD FOLDERS cli EXCEPT cli/main.cpp
-  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp
-  DEPS base observe placement sim/explain sim/runtime sim/run sim/plan
-  LIBS fmt::fmt Boost::json)
-
 # The lessons, with the functions that they quote.
 set(lessons ${CMAKE_CURRENT_BINARY_DIR}/lessons)
 file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/lessons/*.plan)
 add_custom_command(
   OUTPUT ${lessons}.cpp
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/play/embed_lessons.py ${lessons}.cpp ${lessons}.d ${files}
-  DEPENDS play/embed_lessons.py ${files}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/play/embed_lessons.py ${lessons}.cpp ${lessons}.d ${files}
+  DEPENDS cli/play/embed_lessons.py ${files}
   DEPFILE ${lessons}.d)
+
 drumlin_room(
-  NAME sim/play COLD FOLDERS play
-  GENERATED ${lessons}.cpp
-  DEPS base http sim/cli sim/explain sim/plan
+  NAME sim/cli COLD FOLDERS cli EXCEPT cli/main.cpp
+  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp ${lessons}.cpp
+  DEPS base http observe placement sim/explain sim/runtime sim/run sim/plan
   LIBS fmt::fmt Boost::json)
 
 # Objects with counters come first: of an inline function the linker keeps the first copy.
@@ -126,7 +121,7 @@ get_property(with_rule_switches GLOBAL PROPERTY DRUMLIN_RULE_OBJECTS)
 add_executable(drumlin-sim cli/main.cpp ${counted} ${with_rule_switches})
 set_target_properties(drumlin-sim PROPERTIES ENABLE_EXPORTS ON)  # for --mutant
 target_compile_options(drumlin-sim PRIVATE ${DRUMLIN_COLD_FLAGS})
-target_link_libraries(drumlin-sim PRIVATE drumlin_sim_play drumlin_sim_rocksdb processor_check CLI11::CLI11)
+target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
 # As in the daemon. Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
   target_link_libraries(drumlin-sim PRIVATE ${DRUMLIN_JEMALLOC})

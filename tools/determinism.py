@@ -34,6 +34,8 @@ EXEMPTIONS = [
     ("src/rpc/capnp.h", ("address",), "asks whether a buffer is aligned; the address goes nowhere"),
     ("src/server/", ("console",), "the daemon's terminal"),
     ("src/cli/", ("console",), "the terminal of the client commands"),
+    ("src/base/rule.h", ("globals",), "only in the simulator, where all nodes of a run lack the same rule"),
+    ("sim/cli/children.cpp", ("globals",), "set once in a child, before its run"),
     ("src/base/check.cpp", ("console", "process"), "a failed CHECK says so and ends the process"),
     ("src/kv/rocksdb/", ("threads",), "RocksDB's own threads report their errors there"),
     ("src/kv/rocksdb/table_files.cpp", ("globals",), "set only during a call of RocksDB, which never yields"),

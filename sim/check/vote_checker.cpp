@@ -93,7 +93,7 @@ void VoteChecker::granted(const ReplicaEvent& event) {
   verdict_.safety(
       "vote",
       fmt::format(
-          "node {}, shard {}: votes in term {} for node {}, which lacks the applied entry {}",
+          "node {}, shard {}: votes in term {} for node {}, which lacks the committed entry {}",
           event.node.value(), event.group.value(), event.term.value(), event.peer.value(),
           lacking->value()));
 }

@@ -23,13 +23,13 @@
 #include "sim/cli/merge.h"
 #include "sim/cli/mutant.h"
 #include "sim/cli/plan_file.h"
+#include "sim/cli/play/lessons.h"
+#include "sim/cli/play/play.h"
 #include "sim/cli/shrink.h"
 #include "sim/cli/summary.h"
 #include "sim/cli/swarm.h"
 #include "sim/cli/vary.h"
 #include "sim/plan/rules.h"
-#include "sim/play/lessons.h"
-#include "sim/play/play.h"
 #include "sim/rocksdb/rocksdb.h"
 #include "sim/run/version.h"
 
@@ -223,11 +223,13 @@ Result<Plan> load_plan(const std::string& path, const std::string& without) {
   const uint32_t other_work = plan->transfers + plan->revisions + plan->curator_steps +
                               plan->ledger_steps + plan->model_steps + plan->serial_steps;
   // Not refused, since a shrunk plan may have such lines left.
-  if (plan->ops.empty() && (other_work != 0 || !plan->history.empty() || plan->has_hosts()) &&
+  const bool has_schedules = plan->schedules != 0 || !plan->schedule.empty();
+  if (plan->ops.empty() && has_schedules &&
+      (other_work != 0 || !plan->history.empty() || plan->has_hosts()) &&
       !(plan->has_site_clients() && other_work == 0)) {
     std::fprintf(
         stderr,
-        "drumlin-sim: %s has no op line, so its history, hosts and other workloads cannot pass\n",
+        "drumlin-sim: %s has no op line, so its history, hosts and other workloads do not run\n",
         path.c_str());
   }
   return plan;

@@ -91,6 +91,8 @@ std::string data_of(const Recorder& run, const Report& report, const std::string
   out["calls"] = numbers(run.calls);
   out["transactions"] = numbers(run.transactions);
   out["members"] = numbers(run.members);
+  out["held"] = numbers(run.held);
+  out["conditions"] = numbers(run.conditions);
   out["wrongAnswers"] = numbers(run.wrong_answers);
   for (const PagePart& rig : rig_commands()) {
     if (rig.file == run.plan().rig) out["commands"] = rig.text;

@@ -1,4 +1,4 @@
-// The files of sim/explain/page and sim/play/page as text: CMake writes parts.cpp from them.
+// The files of sim/explain/page and sim/cli/play/page as text: CMake writes parts.cpp from them.
 #pragma once
 
 #include <span>

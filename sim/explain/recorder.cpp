@@ -107,6 +107,7 @@ void Recorder::on_begin(World& world, Cluster& cluster) {
   cluster.on_exit([this, &cluster, site](uint32_t node, Exit how) {
     ended(static_cast<uint32_t>(node_number(site, node)), how, cluster.machine(node).halt_reason());
   });
+  clusters_.push_back(&cluster);
   of_transactions_.push_back(std::make_unique<TransactionRecorder>(*this, cluster));
   world.trace().listen([this](const Trace::Entry& entry) { traced(entry); });
 }
@@ -180,8 +181,8 @@ void Recorder::on_violation() {
 void Recorder::happened(const ReplicaEvent& event) {
   if (over_) return;
   Term& term = terms_[{event.node, event.group}];
-  term = std::max(term, event.term);
   using What = ReplicaEvent::What;
+  term = event.what == What::kStarted ? event.term : std::max(term, event.term);
   switch (event.what) {
     case What::kStarted:
       return began(event);
@@ -263,8 +264,12 @@ void Recorder::appended(const ReplicaEvent& event) {
   }
 }
 
+std::string Recorder::name_of(const txn::TransactionId& id) {
+  return fmt::format("no. {}", attempts_.emplace(id, attempts_.size() + 1).first->second);
+}
+
 std::string Recorder::words_for(GroupId group, const raft::Entry& entry) {
-  const CommandSummary order = summarize(entry);
+  const CommandSummary order = summarize(entry, [this](const auto& id) { return name_of(id); });
   const shard::Session& session = order.session;
   if (session.node == 0) return order.words;
   const std::tuple proposal(group, session.node, session.boot, session.number);
@@ -305,6 +310,8 @@ void Recorder::arrived(const ReplicaEvent& event) {
 
 void Recorder::traced(const Trace::Entry& entry) {
   if (over_) return;
+  if (!plan_.script.empty()) note_conditions();
+  if (entry.kind == "held") return traced_hold(entry);
   if (entry.kind.starts_with("net.")) return traced_network(entry);
   if (entry.kind == "operator" && entry.text.starts_with("step ")) return note(0, entry.text);
   if (entry.kind == "rot") {

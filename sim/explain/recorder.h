@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sim/run/run.h"
+#include "txn/id.h"
 
 namespace drumlin::sim {
 
@@ -87,6 +88,8 @@ class Recorder : public RunObserver {
   int64_t now() const;
   bool is_over() const { return over_; }
   bool shows_both_sites() const { return !plan_.script.empty() && !plan_.standby.empty(); }
+  // "no. 3" for the third that was named.
+  std::string name_of(const txn::TransactionId& id);
   int64_t shard_number(uint32_t site, uint64_t shard) const;
   size_t nodes() const;                  // also if the plan only has a schedule
   int64_t text(std::string_view words);  // interns into `texts`; returns the index
@@ -110,11 +113,15 @@ class Recorder : public RunObserver {
   // What a node asks of a shard's leader: at, time until the reply (-1: none), shard, from, to, text
   // of the command's kind, text of the reply's code
   Table calls{7};
-  // Each change of a transaction in a shard: at, shard, and the texts of its id, its state, its
-  // writes (only at first), and the keys that it has locked now
-  Table transactions{6};
+  // Each change of a transaction in a shard: at, shard, and the texts of its id, its name, its
+  // state, its writes (only at first), and the keys that it has locked now
+  Table transactions{7};
   // The committed members, whenever they change: at, shard, bit sets of the voters and of all
   Table members{4};
+  // With a script: at, row of the message, for how long it is held
+  Table held{3};
+  // With a script, whenever it changes: at, node, text of what else is to be known about it
+  Table conditions{3};
   // at, row of the request, text
   Table wrong_answers{3};
   std::vector<std::string> texts;
@@ -137,6 +144,8 @@ class Recorder : public RunObserver {
   int64_t node_number(uint32_t site, uint64_t node) const;
   bool shows(uint32_t site) const { return site == site_ || shows_both_sites(); }
   void on_log(std::string_view line);
+  void traced_hold(const Trace::Entry& entry);
+  void note_conditions();
   void note(uint64_t node, std::string_view words);
   void happened(const ReplicaEvent& event);
   void step(const ReplicaEvent& event, Step what, int64_t extra = 0);
@@ -164,6 +173,10 @@ class Recorder : public RunObserver {
   std::map<std::tuple<GroupId, uint64_t, uint64_t, uint64_t>, LogIndex> proposals_;
   std::map<int64_t, std::pair<int64_t, int64_t>> members_;        // the last row of each shard
   std::map<std::pair<int64_t, int64_t>, int64_t> next_warnings_;  // times, by node and text
+  std::vector<Cluster*> clusters_;
+  std::map<int64_t, int64_t> conditions_;  // the last text of each node
+  int64_t next_look_ = 0;
+  std::map<txn::TransactionId, size_t> attempts_;
   std::map<uint32_t, size_t> asked_;  // by client: the row of its open request
   // The rows of open calls, by their machine and the two numbers of their trace events.
   std::multimap<std::tuple<uint32_t, uint64_t, uint64_t>, size_t> open_calls_;

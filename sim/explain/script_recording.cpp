@@ -4,10 +4,63 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "node/parts.h"
+#include "router/site_gate.h"
 #include "sim/explain/recorder.h"
 #include "sim/explain/words.h"
+#include "sim/plan/script.h"
 
 namespace drumlin::sim {
+namespace {
+
+std::string_view role_words(const shard::SiteRecord& record) {
+  if (record.step == shard::SiteStep::kPromoting) return "standby, being promoted";
+  if (record.role == shard::SiteRole::kStandby) return "standby";
+  return record.role == shard::SiteRole::kFenced ? "fenced former primary" : "primary";
+}
+
+// What its Raft roles do not show. It only reads, so that the run stays the same.
+std::string_view condition_of(Cluster& cluster, uint32_t number, bool has_standby) {
+  const bool has_empty_disk = cluster.raft().is_refused(NodeId(number));
+  if (has_empty_disk && !cluster.takes_part(number)) return "empty disk, not admitted";
+  node::Node* const node = cluster.node(number);
+  if (node == nullptr || !cluster.running(number) || !cluster.takes_part(number)) return {};
+  for (const auto& [shard, group] : node->parts().replicas->groups()) {
+    if (group->life().set_aside()) return "its copy is set aside";
+  }
+  if (has_empty_disk) return "new disk, admitted";
+  if (!has_standby || node->parts().router == nullptr) return {};
+  const router::SiteGate& gate = node->parts().router->site();
+  return gate.is_known() ? role_words(gate.known().record) : "";
+}
+
+}  // namespace
+
+void Recorder::note_conditions() {
+  constexpr int64_t kLookEveryMicros = 20'000;
+  if (now() < next_look_) return;
+  next_look_ = now() + kLookEveryMicros;
+  for (Cluster* const cluster : clusters_) {
+    for (uint32_t node = 1; node <= cluster->nodes(); ++node) {
+      const int64_t number = node_number(cluster->site(), node);
+      const int64_t words = text(condition_of(*cluster, node, shows_both_sites()));
+      if (std::exchange(conditions_[number], words) != words)
+        conditions.add({now(), number, words});
+    }
+  }
+}
+
+// The event of ScriptFaults. The message has just been recorded, with others of the same moment.
+void Recorder::traced_hold(const Trace::Entry& entry) {
+  const auto type = 1 + (std::ranges::find(kHeldKinds, entry.text) - kHeldKinds.begin());
+  for (size_t row = messages.rows(); row-- > 0 && messages.cell(row, 0) == now();) {
+    if (messages.cell(row, 3) / 2 == type &&
+        std::cmp_equal(messages.cell(row, 4), entry.a >> 32U) &&
+        std::cmp_equal(messages.cell(row, 5), entry.a & UINT32_MAX)) {
+      held.add({now(), static_cast<int64_t>(row), static_cast<int64_t>(entry.b / 1000)});
+    }
+  }
+}
 
 void Recorder::on_action(std::string_view verb, uint32_t node, Duration length,
                          std::string_view words) {
@@ -50,7 +103,8 @@ void Recorder::on_log(std::string_view line) {
   int64_t& next = next_warnings_[{number, text(field("msg"))}];
   if (now() < next) return;
   next = now() + kRepeatAfterMicros;
-  const std::string_view why = field("why");
+  // Without the ids and the advice that follow.
+  const std::string_view why = field("why").substr(0, field("why").find(" ("));
   note(static_cast<uint64_t>(number),
        shortened(fmt::format("node {} logs: {}{}{}", number, field("msg"), why.empty() ? "" : ": ",
                              why)));

@@ -55,8 +55,9 @@ void TransactionRecorder::add(const Entry& entry, const txn::TransactionId& id,
                               std::string_view state, std::string_view writes,
                               std::string_view locks) {
   recorder_.transactions.add({recorder_.now(), recorder_.shard_number(site_, entry.group.value()),
-                              recorder_.text(id.to_string()), recorder_.text(state),
-                              recorder_.text(writes), recorder_.text(locks)});
+                              recorder_.text(id.to_string()), recorder_.text(recorder_.name_of(id)),
+                              recorder_.text(state), recorder_.text(writes),
+                              recorder_.text(locks)});
 }
 
 }  // namespace drumlin::sim

@@ -184,14 +184,19 @@ std::string operation_words(const std::vector<shard::Operation>& operations) {
   return shortened(out);
 }
 
-CommandSummary summarize(const raft::Entry& entry) {
+CommandSummary summarize(const raft::Entry& entry,
+                         const std::function<std::string(const txn::TransactionId&)>& name_of) {
   if (entry.kind == raft::EntryKind::kNoop) return {"a new leader's first entry", {}};
   if (entry.kind == raft::EntryKind::kMembership)
     return {to_string(raft::Membership::decode(entry.data.view()).value()), {}};
   const auto command = shard::decode_command(entry.data.view());
   if (!command.ok()) return {command.status().to_string(), {}};
   const std::string words = command->payload.visit([&](const auto& payload) {
-    return std::string(kNames[command->payload.index()]) + object_of(payload) + details_of(payload);
+    std::string kind(kNames[command->payload.index()]);
+    if constexpr (requires { payload.id.anchor; }) {
+      if (name_of) kind = kind.substr(0, kind.find(' ') + 1) + name_of(payload.id);
+    }
+    return kind + object_of(payload) + details_of(payload);
   });
   return {words, command->session};
 }

@@ -1,6 +1,7 @@
 // Short descriptions for the page that explains a run.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,8 @@ struct CommandSummary {
   std::string words;  // "put bucket/key (c3-5)"
   shard::Session session;
 };
-CommandSummary summarize(const raft::Entry& entry);
+// `name_of`: if given, it names the transaction of a step of two-phase commit.
+CommandSummary summarize(const raft::Entry& entry,
+                         const std::function<std::string(const txn::TransactionId&)>& name_of = {});
 
 }  // namespace drumlin::sim

@@ -187,7 +187,7 @@ Status check_limits(const Plan& plan) {
   if (!plan.history.empty() && !suits_history(plan))
     return refuse("a history needs an unchanged cluster with sound disks, and no data drives");
   const bool numbers =
-      plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 65536 &&
+      plan.nodes >= 1 && plan.nodes <= 16 && plan.shards >= 1 && plan.shards <= 512 &&
       plan.buckets >= 1 && plan.buckets <= 1000 && plan.clients >= 1 && plan.clients <= 200 &&
       plan.wal_segment_kib >= 1 && plan.wal_segment_kib <= (1u << 20) &&
       plan.wal_grow_kib <= (1u << 20) && plan.wal_spares <= 100 && plan.write_once_percent <= 100 &&

@@ -639,17 +639,17 @@ Status Scenario::set(std::string_view key, std::string_view value) {
 }
 
 Status Scenario::check() const {
-  const bool ok =
-      nodes_min >= 1 && nodes_min <= nodes_max && nodes_max <= 16 && shards_min >= 1 &&
-      shards_min <= shards_max && shards_max <= 65536 && clients >= 1 && clients <= 200 &&
-      duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
-      (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
-      (histories <= 100 || histories == kDrawn) && older_levels <= 100 && schedules <= 1'000'000 &&
-      (standbys <= 100 || standbys == kDrawn) && (remotes <= 100 || remotes == kDrawn) &&
-      (hosts <= 100 || hosts == kDrawn) && (names <= 1 || names == kDrawn) && puts != 0 &&
-      users <= 16 && reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
-      (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
-      (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);
+  const bool ok = nodes_min >= 1 && nodes_min <= nodes_max && nodes_max <= 16 && shards_min >= 1 &&
+                  shards_min <= shards_max && shards_max <= 512 && clients >= 1 && clients <= 200 &&
+                  duration_ms >= 1 && max_body_bytes < (8u << 20) && budget <= 1 && bursts <= 1 &&
+                  (buggify <= 100 || buggify == kDrawn) && (oracle <= 100 || oracle == kDrawn) &&
+                  (histories <= 100 || histories == kDrawn) && older_levels <= 100 &&
+                  schedules <= 1'000'000 && (standbys <= 100 || standbys == kDrawn) &&
+                  (remotes <= 100 || remotes == kDrawn) && (hosts <= 100 || hosts == kDrawn) &&
+                  (names <= 1 || names == kDrawn) && puts != 0 && users <= 16 &&
+                  reactors <= kMaxReactors && inline_bytes < (8u << 20) &&
+                  (chunk_bytes == 0 || (chunk_bytes >= 1024 && chunk_bytes <= (2u << 20))) &&
+                  (buckets_per_user == 0 || buckets_per_user >= Plan().buckets);
   return ok ? Status() : Status(Code::kInvalidArgument, "a number of the scenario is out of range");
 }
 

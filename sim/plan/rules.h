@@ -15,7 +15,8 @@ struct Rule {
 };
 
 inline constexpr auto kRules = std::to_array<Rule>({
-    {"up-to-date-vote", "A replica votes only for a candidate whose log is as new as its own."},
+    {"up-to-date-vote",
+     "A replica votes only for a candidate whose log is at least as up to date."},
     {"sync-before-ack", "A follower acknowledges an entry only when its disk has it."},
     {"confirmed-read", "A leader serves a read only after a majority has confirmed that it leads."},
     {"own-term-commit", "A leader commits by counting copies only for entries of its own term."},

@@ -126,6 +126,10 @@ Status check_settings(const Plan& plan) {
     return refusal("a script has at most {} shards", kMaxScriptShards);
   if (std::chrono::milliseconds(plan.duration_ms) > kLatestAction)
     return refusal("the duration_ms of a script is at most {}", to_ms(kLatestAction));
+  for (const Plan& site : {plan, plan.standby.empty() ? plan : plan.standby[0]}) {
+    if (site.audit_ms != 0 && site.audit_ms < 1000)
+      return refusal("the audit_ms of a script is 0, or 1000 or more");
+  }
   if (plan.max_lag_ms != 0 && plan.max_lag_ms < 5000)
     return refusal("max_lag_ms is 0, or 5000 or more");
   return {};

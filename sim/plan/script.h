@@ -1,5 +1,5 @@
 // A script is a plan for people: a few requests and faults in words, each at its time. `drumlin-sim
-// play` adds one line for each click. Each line is "at MS ACTION", where MS may have three decimals:
+// play` adds one line for each click. Each line is "at MS ACTION", and MS may have three decimals:
 //
 //   at 0 transfer 3 anna bill 10
 //   at 250.5 kill 3
@@ -15,11 +15,11 @@
 //
 //   kill NODE, power NODE, start NODE  after `power` the disk has only what was synced
 //   pause NODE MS, stall NODE MS       the process stands still; no write to its disk ends
-//   cut NODE [OTHER]                   the link, or all its links to other nodes, in both directions
+//   cut NODE [OTHER]                   the link, or those to all present nodes, in both directions
 //   mute NODE OTHER                    only what NODE sends to OTHER does not arrive
 //   heal [NODE [OTHER]]                ends `cut` and `mute`
-//   hold NODE OTHER KIND MS            what NODE sends to OTHER (0: any) of this kind in the next MS
-//                                      waits until then. kHeldKinds has the kinds
+//   hold NODE OTHER KIND MS            what NODE sends to OTHER (0: any) of this kind in the next
+//                                      MS waits until then. kHeldKinds has the kinds
 //   damage NODE                        flips a bit of a file
 //   wipe NODE                          the node starts again with an empty disk
 //
@@ -29,8 +29,8 @@
 //   add                                the node with the next number joins
 //   promote                            runs `admin site promote` at the standby
 //
-// With "when NODE appends" before it, an action waits from its time on until that node adds an entry
-// to a log. The nodes of a standby have the numbers after those of the primary.
+// With "when NODE appends" before it, an action waits from its time on until that node adds an
+// entry to a log. The nodes of a standby have the numbers after those of the primary.
 #pragma once
 
 #include <array>

@@ -41,6 +41,11 @@ Destruction destruction_of(const Plan& plan) {
   for (const Fault& fault : plan.faults) {
     if (destroys_data(fault) && !fault.swaps_a_disk()) lossy |= 1U << (fault.a - 1);
   }
+  const auto leaves_one_copy = [](const Fault& fault) {
+    return fault.kind == FaultKind::kReplicas && fault.b == 1;
+  };
+  if (swap != nullptr && std::ranges::any_of(plan.faults, leaves_one_copy))
+    return {kEveryCopy, "the plan keeps one copy of each shard, and destroys a disk"};
   const placement::ShardTable table = table_of(plan);
   for (size_t shard = 0; shard < table.shards(); ++shard) {
     const std::vector<NodeId>& voters = table.replicas[shard];

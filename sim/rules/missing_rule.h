@@ -1,5 +1,5 @@
-// MissingRule: switches one rule of the product off (base/rule.h), in all nodes of this process, for
-// as long as it exists.
+// MissingRule: switches one rule of the product off (base/rule.h), in all nodes of this process,
+// for as long as it exists.
 #pragma once
 
 #include <string>

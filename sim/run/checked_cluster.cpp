@@ -74,7 +74,8 @@ Cluster::Nodes CheckedCluster::refused() const {
 }
 
 Cluster::Nodes CheckedCluster::core() const {
-  if (plan_.core != 0) return plan_.core & ~refused();
+  // An operator needs all other nodes to replace a disk.
+  if (plan_.core != 0 && !plan_.has(FaultKind::kNewDisk)) return plan_.core & ~refused();
   // One more node may go only from a cluster that is certain to have three whole copies.
   if (plan_.nodes < 3 || plan_.oracle != 0 || plan_.has_hosts() || loses_data(plan_) ||
       plan_.changes_members()) {
@@ -83,11 +84,11 @@ Cluster::Nodes CheckedCluster::core() const {
   return cluster_.everybody() & ~(1U << (world_.stream("spare").between(1, plan_.nodes) - 1));
 }
 
-bool CheckedCluster::heal() {
+void CheckedCluster::heal() {
   present_ = core();
-  if (!cluster_.holds_majorities(present_)) return false;
+  lacks_majority_ = !cluster_.holds_majorities(present_);
+  if (lacks_majority_) stuck_from_ = world_.now();
   faults_.heal(present_);
-  return true;
 }
 
 void CheckedCluster::bring_back() {

@@ -42,8 +42,10 @@ class CheckedCluster {
   // A fiber of this cluster is about to be held.
   void held(const Holds::Hold& hold, HoldRule::Then then);
 
-  // Ends the faults, and lets the plan's core run. Returns whether that can make progress.
-  bool heal();
+  // Ends the faults, and lets the plan's core run.
+  void heal();
+  // That core is too small to make progress, so it is stuck() from the start.
+  bool lacks_majority() const { return lacks_majority_; }
   // The nodes that run since then: the core, or all.
   Cluster::Nodes present() const { return present_; }
   bool is_complete() const { return present_ == cluster_.everybody(); }
@@ -86,6 +88,7 @@ class CheckedCluster {
   std::optional<HostChecker> hosts_;
   std::optional<Supervision> supervision_;
   Cluster::Nodes present_ = 0;
+  bool lacks_majority_ = false;
   Instant next_look_{};
   Instant witnesses_lost_since_ = kNever;
   Instant stuck_from_ = kNever;

@@ -1,6 +1,7 @@
 // The parts of run.h that describe a run to scripts.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 
@@ -92,6 +93,41 @@ std::string Report::to_json(double wall_s, const std::string& replay) const {
   out["openssl"] = tls::openssl_version();
   out["compiler"] = __VERSION__;
   return json::serialize(out);
+}
+
+void Report::require_evidence(const Plan& plan) {
+  outcome = RunOutcome::kInconclusive;
+  if (ops.begun == 0 || (plan.ops.empty() && !plan.has_site_clients())) {
+    failure_class = "no operations";
+    return;
+  }
+  for (const std::string checker :
+       {"election", "vote", "completeness", "commit", "durability", "gate", "apply", "recovery",
+        "floor", "linearizable", "digest", "progress"}) {
+    if (evaluations.contains(checker)) continue;
+    if (plan.founders() == 1 && checker == "gate") continue;  // no peers
+    // Those two judge the S3 clients.
+    if (plan.ops.empty() && (checker == "floor" || checker == "linearizable")) continue;
+    // No progress is required.
+    if (plan.budget == 0 && checker == "progress") continue;
+    failure_class = "unchecked";
+    detail = fmt::format("checker \"{}\" never ran", checker);
+    return;
+  }
+  // Many requests are answered as they must be, but do not succeed: those for missing objects, and
+  // those of strangers.
+  if (ops.answered * 5 < ops.begun || ops.succeeded * 20 < ops.begun) {
+    failure_class = "too few operations";
+    detail =
+        fmt::format("{} of {} were answered, {} succeeded", ops.answered, ops.begun, ops.succeeded);
+    return;
+  }
+  const auto was_felt = [](const auto& family) { return family.second.effective > 0; };
+  if (!plan.faults.empty() && std::ranges::none_of(faults, was_felt)) {
+    failure_class = "no fault was felt";
+    return;
+  }
+  outcome = RunOutcome::kPass;
 }
 
 void Report::call_not_survivable(const std::string& why) {

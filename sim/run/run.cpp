@@ -4,13 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <functional>
 #include <memory>
 #include <optional>
 
-#include "base/search.h"
 #include "base/text/text.h"
 #include "base/text/uri.h"
 #include "sim/check/recovery_checker.h"
@@ -23,6 +21,7 @@
 #include "sim/oracle/survivor_drill.h"
 #include "sim/plan/draw_drill.h"
 #include "sim/plan/old_schedules.h"
+#include "sim/plan/outlasting.h"
 #include "sim/plan/survival.h"
 #include "sim/rules/missing_rule.h"
 #include "sim/run/checked_cluster.h"
@@ -51,8 +50,6 @@
 
 namespace drumlin::sim {
 namespace {
-
-using std::string_view_literals::operator""sv;
 
 constexpr Duration kPrepareLimit = 90s;
 constexpr Duration kHealLimit = 60s;
@@ -93,7 +90,6 @@ class OneRun {
       verdict_.liveness(
           "prepare", "the cluster did not come up: " + cluster_.unconverged(cluster_.everybody()));
     }
-    if (core_is_too_small_) return report();
     if (!verdict_.violated()) {
       enter("judge");
       check_digests();
@@ -245,13 +241,8 @@ class OneRun {
   void report_end_of_faults() {
     for (const std::string& why : faults_.skipped_swaps())
       own_step("left out " + why);
-    const auto late = std::ranges::count_if(plan_.faults, [&](const Fault& fault) {
-      return faults_began_ + std::chrono::milliseconds(fault.at_ms) > world_->now();
-    });
-    if (late > 0) {
-      own_step(fmt::format("left out {} due after the last operation",
-                           with_noun(static_cast<uint64_t>(late), "fault")));
-    }
+    for (const std::string& lines : lines_left_out(plan_, world_->now() - faults_began_))
+      own_step("left out " + lines);
     own_step("ended all faults");
     const Cluster::Nodes off = cluster_.everybody() & ~nodes() & ~faults_.isolated();
     if (off != 0) own_step(fmt::format("switched off {}", words_for(off)));
@@ -338,10 +329,8 @@ class OneRun {
   // Site 1 comes first, because the end of its faults also ends those of all names.
   bool end_faults() {
     if (site_clients_) site_clients_->rest();
-    if ((second_ && !second_->heal()) || !first_.heal()) {
-      core_is_too_small_ = !verdict_.violated();
-      return false;
-    }
+    if (second_) second_->heal();
+    first_.heal();
     report_end_of_faults();
     return std::ranges::all_of(sites_, [this](CheckedCluster* site) {
       // A standby needs its primary, whose core may need the other nodes for an election.
@@ -379,6 +368,12 @@ class OneRun {
     enter("end");
     if (!end_faults()) return;
     stop_clients();
+    // Shorter delays fit into the time that each step has.
+    const Duration delay = time_until_delays_end(plan_, world_->now() - faults_began_);
+    if (delay > kHealLimit / 2) {
+      own_step(fmt::format("waited {} s for a long delay to end", delay / 1s));
+      until([] { return false; }, world_->now() + delay);
+    }
     if (plan_.budget == 0) {
       // No progress is required, but any answers must be correct.
       until([&] { return clients_done(); }, world_->now() + kHealLimit);
@@ -406,6 +401,8 @@ class OneRun {
     } else if (plan_.survivor != 0 && cluster_.registry().version != 0 &&
                !cluster_.registry().is_fixed()) {
       survives_alone_ = !cluster_.was_removed(plan_.survivor) && plan_.buckets_per_user == 0;
+    } else if (plan_.survivor != 0 && !first_.is_complete()) {
+      own_step("left out `survivor`, because a node has stayed away");
     } else if (plan_.survivor != 0) {
       lose_the_majority();
     } else if (!first_.is_complete()) {
@@ -602,8 +599,9 @@ class OneRun {
   Report report() {
     Report out = report_of(*world_, verdict_, counts());
     out.own_steps = own_steps_;
-    if (out.outcome == RunOutcome::kPass) judge(out);
-    if (core_is_too_small_) {
+    if (out.outcome == RunOutcome::kPass) out.require_evidence(plan_);
+    if (out.outcome != RunOutcome::kFail &&
+        std::ranges::any_of(sites_, &CheckedCluster::lacks_majority)) {
       out.call_not_survivable("the nodes that are left at the end are no majority of every shard");
     } else if (out.outcome == RunOutcome::kFail) {
       const Destruction destruction = destruction_of(plan_);
@@ -611,44 +609,6 @@ class OneRun {
         out.call_not_survivable(destruction.words);
     }
     return out;
-  }
-
-  // Whether a run without a violation has shown anything.
-  void judge(Report& out) const {
-    out.outcome = RunOutcome::kInconclusive;
-    if (out.ops.begun == 0 || (plan_.ops.empty() && !site_clients_)) {
-      out.failure_class = "no operations";
-      return;
-    }
-    for (const char* checker :
-         {"election", "vote", "completeness", "commit", "durability", "gate", "apply", "recovery",
-          "floor", "linearizable", "digest", "progress"}) {
-      if (verdict_.evaluations().contains(checker)) continue;
-      if (plan_.founders() == 1 && std::string_view(checker) == "gate") continue;  // no peers
-      // Those two judge the S3 clients.
-      if (has_only_site_clients() && contains(std::array{"floor"sv, "linearizable"sv}, checker))
-        continue;
-      // No progress is required.
-      if (plan_.budget == 0 && std::string_view(checker) == "progress") continue;
-      out.failure_class = "unchecked";
-      out.detail = fmt::format("checker \"{}\" never ran", checker);
-      return;
-    }
-    // Many requests are answered as they must be, but do not succeed: those for missing objects, and those of
-    // strangers.
-    if (out.ops.answered * 5 < out.ops.begun || out.ops.succeeded * 20 < out.ops.begun) {
-      out.failure_class = "too few operations";
-      out.detail = fmt::format("{} of {} were answered, {} succeeded", out.ops.answered,
-                               out.ops.begun, out.ops.succeeded);
-      return;
-    }
-    const bool felt = std::any_of(out.faults.begin(), out.faults.end(),
-                                  [](const auto& family) { return family.second.effective > 0; });
-    if (!plan_.faults.empty() && !felt) {
-      out.failure_class = "no fault was felt";
-      return;
-    }
-    out.outcome = RunOutcome::kPass;
   }
 
   const Plan& plan_;
@@ -689,7 +649,6 @@ class OneRun {
   std::optional<SiteWorkload> site_clients_;
   std::vector<std::string> own_steps_;
   Instant faults_began_{};
-  bool core_is_too_small_ = false;
   bool survives_alone_ = false;  // the run ends with run_survivor_drill()
   SalvageDrill drill_{*world_, plan_, cluster_, faults_};
   RefusalChecker refusals_{*world_, verdict_, faults_.liveness(), options_.run_observer};

@@ -59,6 +59,8 @@ struct Report {
   // The report for scripts: see docs/SIMULATOR.md. `replay`: the command that repeats the run.
   std::string to_json(double wall_s, const std::string& replay) const;
   int exit_code() const;
+  // Makes a run without a violation inconclusive, unless its checkers had enough to judge.
+  void require_evidence(const Plan& plan);
   // Makes the run inconclusive, because its plan has destroyed more than any store could survive.
   void call_not_survivable(const std::string& why);
 };

@@ -25,7 +25,7 @@ std::string words_for(const Balances& balances, const std::vector<size_t>& keys)
 }
 
 void BalanceChecker::begin(size_t request, const Action& action) {
-  requests_.emplace(request, Request{action, std::nullopt});
+  requests_.emplace(request, Request{action, false, std::nullopt});
   events_.push_back({Event::Kind::kBegin, request, {}});
 }
 
@@ -35,7 +35,7 @@ void BalanceChecker::allow(std::set<Balances> states) {
 
 std::optional<BalanceChecker::Possibility> BalanceChecker::after(Possibility before,
                                                                  size_t number) const {
-  const auto& [action, seen] = requests_.at(number);
+  const auto& [action, answered, seen] = requests_.at(number);
   Balances& state = before.state;
   if (action.verb == Action::Verb::kPut) state.at(action.keys[0]) = action.number;
   if (action.verb == Action::Verb::kTransfer) {
@@ -45,7 +45,7 @@ std::optional<BalanceChecker::Possibility> BalanceChecker::after(Possibility bef
   for (const size_t key : action.keys) {
     if (seen && seen->at(key) != state.at(key)) return std::nullopt;
   }
-  (seen ? before.early : before.lost).insert(number);
+  (answered ? before.early : before.lost).insert(number);
   return before;
 }
 
@@ -95,7 +95,7 @@ bool BalanceChecker::is_explained(std::set<Balances>& reached) {
       possible.insert({state, {}, {}});
     const auto request = requests_.find(event.request);
     if (event.kind == Event::Kind::kBegin && request != requests_.end() &&
-        (request->second.seen || request->second.action.verb != Action::Verb::kGet)) {
+        (request->second.answered || request->second.action.verb != Action::Verb::kGet)) {
       open.insert(event.request);
     }
     if (event.kind != Event::Kind::kAnswer) continue;
@@ -114,28 +114,25 @@ std::set<Balances> BalanceChecker::past() {
 }
 
 std::string BalanceChecker::done(size_t request, const Balances& seen) {
-  const std::vector<size_t>& keys = requests_.at(request).action.keys;
-  // Leaves the answer in the history if it is right.
+  Request& own = requests_.at(request);
+  const std::vector<size_t>& keys = own.action.keys;
+  own.answered = true;
+  events_.push_back({Event::Kind::kAnswer, request, {}});
   const auto is_right = [&](const Balances& answer) {
     std::set<Balances> ignored;
-    requests_.at(request).seen = answer;
-    events_.push_back({Event::Kind::kAnswer, request, {}});
+    own.seen = answer;
     return is_explained(ignored);
   };
-  const auto take_back = [&] {
-    requests_.at(request).seen.reset();
-    events_.pop_back();
-  };
   if (is_right(seen)) return {};
-  take_back();
+  own.seen.reset();
   std::set<std::string> tried;
   std::vector<std::string> right_answers;
   for (const Balances& state : past()) {
     if (right_answers.size() > kRightAnswersNamed) break;
-    if (!tried.insert(words_for(state, keys)).second) continue;
-    if (is_right(state)) right_answers.push_back(words_for(state, keys));
-    take_back();
+    if (tried.insert(words_for(state, keys)).second && is_right(state))
+      right_answers.push_back(words_for(state, keys));
   }
+  own.seen.reset();
   if (right_answers.empty()) return "an earlier answer has shown the effect of a refused write";
   if (right_answers.size() > kRightAnswersNamed) right_answers.back() = "others";
   return fmt::format("the answer is {}, but after the earlier answers it can only be {}",

@@ -27,8 +27,8 @@ class BalanceChecker {
   // `action`: a put, get or transfer. `request`: a number that was not used before. Without a
   // further call, the request has no answer.
   void begin(size_t request, const Action& action);
-  // `seen`: the values of its keys after it. Returns why that is impossible, or an empty text. A
-  // wrong answer counts as none.
+  // `seen`: the values of its keys after it. Returns why that is impossible, or an empty text. Of
+  // a wrong answer it only remembers that the request has taken effect.
   std::string done(size_t request, const Balances& seen);
   // The store has said that the request has no effect.
   void refused(size_t request) { requests_.erase(request); }
@@ -43,7 +43,8 @@ class BalanceChecker {
  private:
   struct Request {
     Action action;
-    std::optional<Balances> seen;
+    bool answered = false;
+    std::optional<Balances> seen;  // nothing: any values would do
   };
   struct Event {
     enum class Kind : uint8_t { kBegin, kAnswer, kAllow };

@@ -111,7 +111,7 @@ void ScriptClients::prepare() {
     insist(client, "PUT", fmt::format("/v1/kv/{}", kScriptNamespace));
     for (size_t key = 0; key < kScriptKeys.size(); ++key)
       insist(client, "PUT", key_target(key), std::to_string(kFirstBalance));
-    // Each node then knows the namespace, and does not ask shard 0 for it in the middle of a lesson.
+    // Each node then knows the namespace, and need not ask shard 0 in the middle of a lesson.
     for (uint32_t node = 1; node <= plan_.nodes; ++node) {
       client.use_node(node);
       insist(client, "GET", key_target(0));
@@ -168,7 +168,14 @@ size_t ScriptClients::begin(uint32_t node, const std::string& words) {
 
 void ScriptClients::promote(ApiClient& client, uint32_t node) {
   const size_t number = begin(node, "promote the standby");
-  const ApiClient::Answer answer = client.ask("POST", "/v1/site/promote", "");
+  ApiClient::Answer answer = client.ask("POST", "/v1/site/promote", "");
+  // A promotion may take longer than a client waits, and goes on without its request.
+  for (bool asks = !has_no_effect(answer); asks;
+       client.runtime.sleep_for(kScriptRetryPause).ignore()) {
+    const ApiClient::Answer site = client.ask("GET", "/v1/site", "");
+    if (site.status == 200 && text_in_body(site.body, "/role") == "primary") answer = site;
+    asks = site.status == 200 && text_in_body(site.body, "/step") == "promoting";
+  }
   const bool succeeded = answer.status / 100 == 2;
   ++(has_no_effect(answer) ? counts_.answered : counts_.unknown);
   counts_.succeeded += succeeded ? 1 : 0;

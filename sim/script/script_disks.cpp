@@ -5,13 +5,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/parts.h"
+
 namespace drumlin::sim {
 namespace {
 
 constexpr Duration kTimeToSwapDisk = 100ms;
 constexpr Duration kReplaceAgain = 1s;
-// After that the operator inserts another disk, because a repeated command may have retired this one.
-constexpr Duration kAdmissionPatience = 20s;
+// After that the operator inserts another disk: a repeated command may have retired this one.
+constexpr Duration kAdmissionTimeout = 20s;
 
 }  // namespace
 
@@ -22,8 +24,7 @@ ScriptDisks::ScriptDisks(World& world, CheckedCluster& site,
 void ScriptDisks::take(const Action& action) {
   switch (action.verb) {
     case Action::Verb::kDamage:
-      if (!losses_.contains(action.node) || losses_.at(action.node) == State::kAdmitted)
-        lose(action.node, State::kDamaged);
+      lose(action.node, State::kDamaged);
       return site_.faults().strike({0, FaultKind::kRot, action.node, ++flipped_bits_});
     case Action::Verb::kWipe:
       return wipe(action.node);
@@ -48,27 +49,47 @@ bool ScriptDisks::has_caught_up(uint32_t node) const {
   return true;
 }
 
-void ScriptDisks::lose(uint32_t node, State state) {
+bool ScriptDisks::is_crippled(uint32_t node, uint32_t shard) const {
+  node::Node* const running = cluster_.node(node);
+  if (running == nullptr || running->parts().replicas == nullptr)
+    return cluster_.refuses_to_start(node);
+  const replica::Group* const group = running->parts().replicas->group(shard);
+  return group != nullptr && !group->life().sound();
+}
+
+const Destruction& ScriptDisks::destruction() {
   using enum Destruction::Extent;
-  std::erase_if(losses_, [this](const auto& loss) {
-    return loss.second == State::kAdmitted && has_caught_up(loss.first);
-  });
-  losses_[node] = state;
   for (uint32_t shard = 0; shard < cluster_.shards(); ++shard) {
     for (const raft::Nodes& voters : cluster_.raft().deciding(GroupId(shard))) {
-      const auto lost = static_cast<size_t>(std::ranges::count_if(voters, [this](NodeId id) {
-        return losses_.contains(static_cast<uint32_t>(id.value()));
-      }));
-      const auto extent = lost == voters.size()       ? kEveryCopy
-                          : 2 * lost >= voters.size() ? kMajority
-                                                      : kSurvivable;
+      size_t destroyed = 0;
+      size_t damaged = 0;
+      for (const auto& [node, state] : losses_) {
+        if (!voters.contains(NodeId(node))) continue;
+        if (state != State::kDamaged && (state != State::kAdmitted || !has_caught_up(node))) {
+          ++destroyed;
+        } else if (is_crippled(node, shard)) {
+          ++damaged;
+        }
+      }
+      auto extent = 2 * (destroyed + damaged) >= voters.size() ? kMajority : kSurvivable;
+      if (destroyed == voters.size()) extent = kEveryCopy;
       if (extent <= destruction_.extent) continue;
       destruction_ = {extent, fmt::format("the plan damages or destroys {} of the {} copies of "
                                           "shard {} before they are restored",
-                                          lost, voters.size(), shard)};
+                                          destroyed + damaged, voters.size(), shard)};
       tell_("noted that this may be more than can be survived: " + destruction_.words);
     }
   }
+  return destruction_;
+}
+
+void ScriptDisks::lose(uint32_t node, State state) {
+  std::erase_if(losses_, [this](const auto& loss) {
+    return loss.second == State::kAdmitted && has_caught_up(loss.first);
+  });
+  // Damage does not make an empty disk any fuller.
+  if (state != State::kDamaged || !losses_.contains(node)) losses_[node] = state;
+  destruction();
 }
 
 void ScriptDisks::wipe(uint32_t node) {
@@ -105,10 +126,12 @@ void ScriptDisks::order_replacement(ApiClient& client, uint32_t node, uint64_t d
     runtime_.sleep_for(kReplaceAgain).ignore();
     if (!is_current(node, disk)) return;
     if (cluster_.takes_part(node)) break;
-    if (world_.now() - kAdmissionPatience > agreed_at) {
-      losses_.at(node) = State::kDamaged;
+    if (world_.now() - kAdmissionTimeout > agreed_at) {
       tell_(fmt::format("gave node {} another empty disk, as the last one was not admitted", node));
-      return world_.at(world_.now(), [this, node] { replace(node); });
+      return world_.at(world_.now(), [this, node] {
+        wipe(node);
+        replace(node);
+      });
     }
     asked = 1 + (asked % cluster_.nodes());
     if (agreed_at != kNever || asked == node || !cluster_.takes_commands(asked)) continue;
@@ -124,7 +147,8 @@ void ScriptDisks::order_replacement(ApiClient& client, uint32_t node, uint64_t d
 std::vector<uint32_t> ScriptDisks::abandoned() const {
   std::vector<uint32_t> out;
   for (const auto& [node, state] : losses_) {
-    if (state == State::kEmpty || (state == State::kDamaged && cluster_.refuses_to_start(node)))
+    const bool may_be_damaged = state == State::kDamaged || state == State::kAdmitted;
+    if (state == State::kEmpty || (may_be_damaged && cluster_.refuses_to_start(node)))
       out.push_back(node);
   }
   return out;

@@ -25,8 +25,8 @@ class ScriptDisks {
   // The nodes that will not take part unless their disks are replaced.
   std::vector<uint32_t> abandoned() const;
   void replace(uint32_t node);
-  // The worst so far. Damage may lie unnoticed, so it counts until the disk is replaced.
-  const Destruction& destruction() const { return destruction_; }
+  // The worst so far. A damaged disk counts only while it keeps its node from doing its part.
+  const Destruction& destruction();
 
  private:
   enum class State : uint8_t { kDamaged, kEmpty, kBeingReplaced, kAdmitted };
@@ -34,6 +34,7 @@ class ScriptDisks {
   void wipe(uint32_t node);
   void lose(uint32_t node, State state);
   bool has_caught_up(uint32_t node) const;
+  bool is_crippled(uint32_t node, uint32_t shard) const;
   bool is_current(uint32_t node, uint64_t disk) const { return disks_.at(node) == disk; }
   void order_replacement(ApiClient& client, uint32_t node, uint64_t disk);
 

@@ -105,6 +105,11 @@ Duration ScriptFaults::delay_of(uint32_t sender, uint32_t receiver, MessageKind 
       delay = std::max(delay, end - world_.now());
     }
   }
+  // For the recorder, which could not tell a held message from a lost one if its sender dies.
+  if (delay > Duration(0) && kind.family == MessageKind::Family::kRaft) {
+    world_.event(nullptr, "held", (uint64_t{sender} << 32U) | receiver,
+                 static_cast<uint64_t>(delay.count()), held_kind_of(kind));
+  }
   return delay;
 }
 

@@ -1,5 +1,5 @@
-// ScriptNodes: the nodes of a script's clusters by the script's numbers, in which those of a standby
-// follow those of the primary.
+// ScriptNodes: the nodes of a script's clusters by the script's numbers. Those of a standby follow
+// those of the primary.
 #pragma once
 
 #include <cstdint>

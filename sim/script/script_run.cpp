@@ -69,7 +69,7 @@ std::string action_words(const Action& action) {
       return node == 0 ? "all links work again"
                        : fmt::format("node {} reaches {} again", node, others);
     case kHold:
-      return fmt::format("each {} from node {} to {} is held for the next {} ms",
+      return fmt::format("each {} from node {} to {} is held for up to {} ms",
                          kHeldKinds.at(action.kind), node, others, length_ms);
     case kDamage:
       return fmt::format("the disk of node {} is damaged", node);
@@ -242,6 +242,15 @@ class ScriptRun {
     using enum Action::Verb;
     if (action.verb <= kTransfer || action.verb == kPromote) return clients_.send(action);
     world_->event(nullptr, "action", action.node, action.other, action.word());
+    const bool needs_process = action.verb == kKill || action.verb == kPause;
+    if ((needs_process || action.verb == kStart) &&
+        nodes_.at(action.node).machine().running() != needs_process) {
+      own_step(fmt::format("left out \"{} {}\", because that node {}", action.word(), action.node,
+                           needs_process ? "was down" : "was running"));
+      // A node that has stopped by itself must not be started again either.
+      if (action.verb == kKill) faults_.strike(action);
+      return;
+    }
     observer_.on_action(action.word(), action.node, action.length, action_words(action));
     action.verb <= kHold ? faults_.strike(action) : disks_.take(action);
   }
@@ -265,9 +274,8 @@ class ScriptRun {
     observer_.on_phase("end");
     end_faults();
     if (!await_clients("clients")) return;
-    for (CheckedCluster* const site : nodes_.sites()) {
-      if (nodes_.has_standby()) site->cluster().expect_steady_entries();
-    }
+    for (CheckedCluster* const site : nodes_.sites())
+      site->cluster().expect_steady_entries();  // of audits, and of a standby's moments
     own_step("waited until all replicas had caught up");
     const auto repair_and_look = [this] {
       for (const uint32_t node : disks_.abandoned()) {

@@ -1,8 +1,8 @@
 // Runs a plan with a script (sim/plan/script.h), with the checkers of any simulated cluster.
 //
-//   prepare  the nodes start, the keys are created, and a standby gets its copy. The replicas of the
-//            shards lead in turn: node 1 shard 0, node 2 shard 1, and so on. The script's times count
-//            from the next whole second
+//   prepare  the nodes start, the keys are created, and a standby gets its copy. Node 1 comes to
+//            lead shard 0, node 2 shard 1, and so on. The script's times count from the next whole
+//            second
 //   clock    the actions are taken. A missing rule is missing from here on
 //   end      the simulator ends all faults, starts all nodes and replaces lost disks. Then every
 //            replica must catch up, and every key be readable

@@ -151,6 +151,7 @@ class Explain(unittest.TestCase):
     def test_the_script_finds_the_request_that_a_violation_names(self) -> None:
         _, _, raw = self.explain(ODD_KEYS)
         requests = rows(json.loads(raw), "requests")
+        raw = json.dumps({**json.loads(raw), "violation": {"at": 10**9}})
         for row in (0, 4, len(requests) - 1):
             begun = sum(request[0] for request in requests[:row + 1]) / 1e6 + 1  # each has the difference
             named = f"b/k: wrong: client {requests[row][2]} at {begun:.6f} s: read -> 404"

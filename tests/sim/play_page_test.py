@@ -16,8 +16,8 @@ def check(simulator: Path) -> int:
     if chromium is None or not node.exists():
         print("SKIPPED: needs Chromium (sudo apt install chromium), and Node.js from tools/venv", file=sys.stderr)
         return SKIPPED
-    command = [node, ROOT / "tests/clients/js/play/check.mjs", chromium, simulator.resolve(), *sys.argv[1:]]
-    return subprocess.run(command, cwd="/", check=False).returncode
+    script = ROOT / "tests/clients/js/play/check.mjs"
+    return subprocess.run([node, script, chromium, simulator.resolve(), *sys.argv[1:]], cwd="/", check=False).returncode
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ class Server(unittest.TestCase):
             self.assertEqual([self.ask(body, headers)[0] for body in (None, PLAN)], [403, 403], headers)
 
     def test_size_and_time_are_bounded(self) -> None:
-        heavy = "drumlin-plan 1\nnodes 16\nshards 4096\nop 0 60000 1 put 0 0 1 signed\n"
+        heavy = "drumlin-plan 1\nnodes 16\nshards 512\nop 0 59000 1 put 0 0 1 signed\n"
         for plan, status, why in ((PLAN + "#" * 300_000, 413, "256 KiB"),
                                   (PLAN + "at 1 heal\n" * 500, 400, "at most 500 lines"),
                                   (PLAN + "at 600000 heal\n", 400, "ten simulated minutes"),

@@ -15,7 +15,9 @@ def action(rng: random.Random, nodes: int, has_standby: bool) -> str:
         other = rng.choice([each for each in range(1, nodes + 1) if each != node])
         choices += [f"{verb} {node} {other}" for verb in ("cut", "mute", "heal")]
         choices += [f"hold {node} {other} {rng.choice(HELD)} 2000", f"when {other} appends power {node}"]
-    choices += ["promote"] if has_standby else [f"damage {node}", f"wipe {node}", f"replace {node}", *["add"][:7 - nodes]]
+    if has_standby:
+        return rng.choice([*choices, "promote"])
+    choices += [f"damage {node}", f"wipe {node}", f"replace {node}", *["add"][:7 - nodes]]
     return rng.choice(choices)
 
 
@@ -37,9 +39,10 @@ def script(seed: int) -> str:
 
 def fault(rng: random.Random, nodes: int) -> str:
     node, ms = rng.randint(1, nodes), rng.choice([100, 1000, 5000])
-    choices = [f"{kind} {node} 1 0" for kind in ("crash", "power", "power_all", "read_error", "write_error", "sync_error")]
-    choices += [f"{kind} {node} {ms} 0" for kind in ("replace", "new_disk", "rollback", "pause", "stall", "refuse", "kill_all")]
-    choices += [f"{kind} {node} 0 0" for kind in ("restart", "stop", "image", "cut_clients", "drain", "resume", "diverge")]
+    choices = [f"{kind} {node} {number} 0" for number, kinds in (
+        (1, ("crash", "power", "power_all", "read_error", "write_error", "sync_error")),
+        (ms, ("replace", "new_disk", "rollback", "pause", "stall", "refuse", "kill_all")),
+        (0, ("restart", "stop", "image", "cut_clients", "drain", "resume", "diverge"))) for kind in kinds]
     choices += [f"rot {node} {rng.randint(1, 99)} 0", f"replace {node} {ms} 0", f"full {node} 0 {ms}", "heal 0 0 0",
                 f"clock {node} {ms} 0", f"latency 50 {ms} 0", f"slow_disk {node} 10 {ms}", f"replicas {node} 1 0"]
     if nodes > 1:
@@ -51,7 +54,8 @@ def with_faults(seed: int) -> str:
     """A few "op" and "fault" lines."""
     rng = random.Random(seed)
     nodes = rng.choice([1, 2, 3, 3, 3, 3, 4, 5])
-    lines = ["drumlin-plan 1", f"seed {seed}", f"nodes {nodes}", f"shards {rng.randint(1, 3)}", "buckets 1", "clients 1"]
+    lines = ["drumlin-plan 1", f"seed {seed}", f"nodes {nodes}", f"shards {rng.randint(1, 3)}",
+             "buckets 1", "clients 1"]
     lines += [f"op 0 {rng.choice([100, 400, 3000])} {rng.randint(1, nodes)} {what} 0 {rng.randint(0, 1)} 1 signed"
               for what in ["put", *rng.choices(["put", "get", "delete"], k=rng.randint(0, 4))]]
     lines += [f"fault {rng.randint(0, rng.choice([400, 4000]))} {fault(rng, nodes)}" for _ in range(rng.randint(1, 3))]

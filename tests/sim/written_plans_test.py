@@ -67,9 +67,17 @@ class WrittenPlans(unittest.TestCase):
             self.assertEqual((report["outcome"], report["class"]), ("inconclusive", "more than can be survived"), plan)
             self.assertIn(why, report["detail"])
 
-    def test_a_lost_majority_excuses_no_wrong_answer(self) -> None:
-        plan = "drumlin-plan 1\nshards 1\nat 0 damage 2\nat 0 damage 3\nat 10 put 1 anna 1\nwithout sync-before-ack\n"
+    def test_damage_excuses_no_wrong_answer(self) -> None:
+        damage = "".join(f"at 0 damage {node}\n" for node in (1, 2, 3))
+        plan = f"drumlin-plan 1\nshards 1\n{damage}at 10 put 1 anna 1\nwithout sync-before-ack\n"
         self.assertEqual(self.report(plan)["class"], "safety/gate")
+        self.assertIn("linearizable", self.report(ONE_PUT + "core 1\n")["checks"])
+
+    def test_long_delays_and_odd_endings_are_no_failures(self) -> None:
+        for lines in ("fault 200 pause 1 70000 0", "fault 200 stall 1 200000 0", "op 0 120000 1 get 0 0 1 signed",
+                      "fault 200 new_disk 3 100 0\ncore 5", "fault 200 replace 3 100 0\nsurvivor 1"):
+            report = self.report(f"{ONE_PUT}op 0 3000 2 put 0 1 1 signed\n{lines}\n")
+            self.assertEqual(report["outcome"], "pass", (lines, report.get("detail")))
 
     def test_random_plans_never_fail(self) -> None:
         for make in (random_plans.script, random_plans.with_faults):

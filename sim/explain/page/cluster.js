@@ -43,8 +43,15 @@ class ClusterView {
     const all = Array.from({length: RUN.nodes}, (_, i) => i + 1);
     const nodes = RUN.script ? all.filter((node) => processAt(node, at).exists) : all;
     const replicas = shards.map((shard) => ({shard, each: replicasAt(shard, at)}));
-    const lines = nodes.map((node) => replicas.flatMap(({shard, each}) =>
-      each.filter((replica) => replica.node === node).map((replica) => ({shard, ...replica}))));
+    const own = RUN.script?.shards ?? RUN.shards;
+    const lines = nodes.map((node) => [
+      {words: conditionAt(node, at), style: "condition"},
+      ...replicas.flatMap(({shard, each}) => each.filter((replica) => replica.node === node).map(
+        ({role, words}) => ({
+          words: `s${shard % own}: ${words}${role === 3 ? " ★" : ""}`,
+          style: role === 3 ? "leads" : "",
+        }))),
+    ].filter(({words}) => words));
     this.place(nodes, 1 + Math.max(1, ...lines.map((each) => each.length)));
     const blocked = blockedAt(at);
     const flights = flightsAt(at, shards);
@@ -124,25 +131,22 @@ class ClusterView {
   /**
    * @param {number} node
    * @param {number} at
-   * @param {(Replica & {shard: number})[]} replicas
+   * @param {{words: string, style: string}[]} lines
    */
-  box(node, at, replicas) {
+  box(node, at, lines) {
     const {x, y} = this.centres.get(node) ?? {x: 0, y: 0};
     const left = x - BOX_WIDTH / 2, top = y - this.boxHeight / 2;
     const {runs, trouble} = processAt(node, at);
     const fault = FAULTS_SEEN.find(
       (each) => each.name === "stall" && each.nodes[0] === node && each.at <= at && at < each.to);
-    const classes = ["node", runs ? "" : "off", node === this.selected ? "selected" : ""];
-    const own = RUN.script?.shards ?? RUN.shards;
-    return svg("g", {class: classes.join(" "), "data-nodes": node},
+    return svg("g", {class: runs ? "node" : "node off", "data-nodes": node},
       svg("rect", {x: left, y: top, width: BOX_WIDTH, height: this.boxHeight, rx: 8}),
       svg("text", {x: left + 9, y: top + 19, class: "name"},
-        `node ${node}${isOfStandby(node) ? " (site 1)" : ""}`),
+        `${node === this.selected ? "▸ " : ""}node ${node}`),
       svg("text", {x: left + BOX_WIDTH - 9, y: top + 19, class: "trouble"},
         trouble || (fault ? "disk stalls" : "")),
-      ...replicas.map(({shard, role, words}, i) =>
-        svg("text", {x: left + 9, y: top + 19 + (i + 1) * BOX_LINE, class: role === 3 && "leads"},
-          `s${shard % own}: ${words}${role === 3 ? " ★" : ""}`)));
+      ...lines.map(({words, style}, i) =>
+        svg("text", {x: left + 9, y: top + 19 + (i + 1) * BOX_LINE, class: style}, words)));
   }
 
   /**
@@ -154,16 +158,18 @@ class ClusterView {
     const out = [];
     let labels = 0;
     for (const flight of flights.toReversed()) {
-      const isCall = flight.kind === "request", isLost = flight.took < 0 && !isCall;
-      const isLate = !isCall && flight.took > USUAL_FLIGHT;
+      const isCall = flight.kind === "request", isLost = flight.took < 0 && !flight.isHeld;
+      const isLate = flight.isHeld || flight.took > USUAL_FLIGHT;
       const travel = isLost ? 2 * LOST_FLIGHT : isLate ? LOST_FLIGHT / 2 : flight.took;
-      const began = isLost ? flight.at : flight.at + flight.took - travel;
+      const arrives = flight.took < 0 ? Infinity : flight.at + flight.took;
+      const began = isLost ? flight.at : arrives - travel;
       const part = isCall ? 0.5 : 0.2 + 0.6 * Math.max(0, (at - began) / travel);
       if (!flight.label) {
         const {x, y} = this.pointOn(flight.from, flight.to, part);
         if (!isLate) out.push(svg("circle", {cx: x, cy: y, r: 3, class: "heartbeat"}));
       } else if (++labels <= LABELS_ON_LINK) {
-        const mark = isLost ? "✕ " : isLate && at < began ? "held: " : "";
+        const waits = flight.isHeld ? "held: " : "late: ";
+        const mark = isCall ? "" : isLost ? "✕ " : isLate && at < began ? waits : "";
         const words = `${mark}${flight.label} →${flight.to}`;
         const point = this.pointOn(flight.from, flight.to, part, labelWidth(words));
         out.push(this.label(point, words, isCall ? "call" : isLost ? "block" : "message", taken));

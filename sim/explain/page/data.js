@@ -20,6 +20,9 @@ let CALLS = columns([], "at", 0);
 let TRANSACTIONS = columns([], "at", 0);
 let WRONG = columns([], "at", 0);
 let MEMBERS = columns([], "at", 0);
+let CONDITIONS = columns([], "at", 0);
+/** @type {Map<number, number>} when a script stops holding each message, by its row */
+let HELD_UNTIL;
 /** @type {number[][]} the rows of each shard */
 let STEPS_OF;
 /** @type {number[][]} */
@@ -53,9 +56,12 @@ function load(run) {
   REQUESTS = columns(run.requests, "at took client node text shard status version answer", origin);
   NOTES = columns(run.notes, "at node text", origin);
   CALLS = columns(run.calls, "at took shard from to text reply", origin);
-  TRANSACTIONS = columns(run.transactions, "at shard id state writes locks", origin);
+  TRANSACTIONS = columns(run.transactions, "at shard id name state writes locks", origin);
   WRONG = columns(run.wrongAnswers, "at request text", origin);
   MEMBERS = columns(run.members, "at shard voters all", origin);
+  CONDITIONS = columns(run.conditions, "at node text", origin);
+  const held = columns(run.held, "at row time", origin);
+  HELD_UNTIL = new Map([...held.row].map((row, i) => [row, held.at[i] + held.time[i]]));
   if (run.script) RUN.clients = Math.max(0, ...REQUESTS.client);
   STEPS_OF = byShard(STEPS);
   SENT_OF = byShard(SENT);
@@ -150,6 +156,7 @@ function loadLives() {
     } else {
       const ending = {to: at, how: PROCESSES.extra[row], text: RUN.texts[PROCESSES.text[row]]};
       Object.assign(LIVES[node].at(-1) ?? {}, ending);
+      for (const pause of PAUSES[node]) pause.to = Math.min(pause.to, at);
     }
   }
 }
@@ -166,7 +173,8 @@ function faultsSeen() {
     if (kind === "action" && ["cut", "mute"].includes(name)) continue;
     const words = FAULTS[kind] || (() => [[], 0, name]);
     const [nodes, ms, text] = words(STRUCK.a[row], STRUCK.b[row], STRUCK.c[row], STRUCK.d[row]);
-    const to = Math.min(at + ms * 1000, Math.max(at, LAST_PHASE));
+    const pause = name === "pause" ? PAUSES[nodes[0]]?.find((each) => each.from === at) : null;
+    const to = Math.min(pause?.to ?? at + ms * 1000, Math.max(at, LAST_PHASE));
     out.push({at, to, name, nodes, text});
   }
   return out;
@@ -234,7 +242,7 @@ function rolesOf(shard, node) {
       at = STEPS.at[row],
       last = out[out.length - 1];
     const newer = STEPS.term[row] > term;
-    if (newer) term = STEPS.term[row];
+    if (newer || what === STARTED) term = STEPS.term[row];
     if (what === STARTED) next(at, 0);
     else if (what === ROLE) next(at, STEPS.extra[row]);
     else if (newer && last && at <= last.to) next(at, last.role);

@@ -171,18 +171,11 @@ class Diagram {
     this.drawNames();
   }
 
+  // `words`: a text, or ever shorter forms of one. If none fits, only the tooltip has it.
   text(words, x, y, room, color) {
-    const g = this.g;
-    if (room < 14) return;
-    let shown = words;
-    if (g.measureText(words).width > room) {
-      let length = Math.floor((words.length * room) / g.measureText(words).width);
-      while (length > 2 && g.measureText(words.slice(0, length) + "…").width > room) --length;
-      if (length < 3) return;
-      shown = words.slice(0, length) + "…";
-    }
-    g.fillStyle = color;
-    g.fillText(shown, x, y);
+    const shown = [words].flat().find((each) => this.g.measureText(each).width <= room);
+    this.g.fillStyle = color;
+    if (shown) this.g.fillText(shown, x, y);
   }
 
   drawTimes() {
@@ -287,7 +280,8 @@ class Diagram {
         end = Math.min(this.x(to), this.width);
       g.fillStyle = this.color["role" + role];
       g.fillRect(x, y, Math.max(end - x, 1), 16);
-      const words = (role === 1 ? "pre-vote" : ROLES[role]) + ", term " + term;
+      const name = role === 1 ? "pre-vote" : ROLES[role];
+      const words = [`${name}, term ${term}`, `${name} ${term}`, name[0].toUpperCase() + term];
       this.text(words, x + 5, y + 8.5, end - x - 8, this.color["on-role" + role]);
       this.mark(
         x,
@@ -303,7 +297,7 @@ class Diagram {
         end = this.x(pause.to);
       if (end < LABELS || x > this.width) continue;
       g.fillRect(x, y, end - x, height);
-      this.text("stands still", x + 5, y + height - 9, end - x - 8, this.color.text);
+      this.text(["stands still", "paused"], x + 5, y + height - 9, end - x - 8, this.color.text);
     }
   }
 
@@ -340,7 +334,8 @@ class Diagram {
       const row = rows[i],
         what = STEPS.what[row],
         {y, height} = this.lanes[STEPS.node[row]];
-      if (what >= HELD) continue;
+      // A script's own reads are in the clients' lanes, and the nodes read all the time.
+      if (what >= HELD || (what === SERVED && RUN.script)) continue;
       const x = this.x(STEPS.at[row]),
         key = STEPS.node[row] * 4 + (what === APPLIED || what === COMMITTED ? 1 : 0);
       const top = y + 17 + ((key % 4) * (height - 17)) / 2;
@@ -475,7 +470,7 @@ class Diagram {
           (status || "no answer") +
           (version ? " v" + version : "");
         this.text(
-          words,
+          [words, words.split(" ")[0]],
           Math.max(x, LABELS) + 4,
           top + each / 2,
           end - Math.max(x, LABELS) - 6,
@@ -505,12 +500,17 @@ class Diagram {
       mark.width = this.g.measureText(mark.words).width + 10;
       mark.left = Math.min(mark.x - 1, this.width - mark.width);
     }
+    const [one, other] = out;
+    if (other && Math.abs(one.left - other.left) < Math.max(one.width, other.width))
+      one.left = other.left + (other.left + 2 * other.width < this.width ? other.width : -one.width);
     return out.filter((mark) => mark.x >= LABELS && mark.x <= this.width);
   }
   drawMarks() {
     for (const {x, left, width, color, words} of this.marks()) {
       this.g.fillStyle = color;
-      this.g.fillRect(x - 1, 18, 2, this.height);
+      // Not over the names of the faults.
+      this.g.fillRect(x - 1, 18, 2, 6);
+      this.g.fillRect(x - 1, this.lanes[1].y - 6, 2, this.height);
       this.g.fillRect(left, 0, width, 18);
       this.text(words, left + 5, 9.5, width, this.color["on-mark"]);
     }
@@ -535,7 +535,7 @@ class Diagram {
       );
       g.font = "11px system-ui, sans-serif";
       if (!members.has(node))
-        this.text("no replica", 10, y + height / 2 + 8, LABELS, this.color.dim);
+        this.text(isOfStandby(node) === isOfStandby(members.keys().next().value) ? "no replica" : "other site", 10, y + height / 2 + 8, LABELS, this.color.dim);
     }
     g.font = "12px system-ui, sans-serif";
     const {y, each} = this.clientLane;

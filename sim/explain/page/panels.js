@@ -17,12 +17,14 @@ function nothing(words) {
 function replicaEntry(log, index) {
   const entry = log?.entry(index);
   if (!entry) return el("td", {class: "none"}, "—");
-  if (entry.gone) return el("td", {class: "none"}, "in the state");
+  if (entry.gone) return el("td", {class: "none"}, "in a snapshot");
+  // In a list of members, "2/4" is node 2 with its disk 4.
+  const words = RUN.texts[entry.text] ?? "";
   const state = [entry.committed ? "✓ committed" : "", entry.durable ? "" : "○ not synced"];
-  return el("td", {class: `entry term${entry.term % 3}${entry.durable ? "" : " volatile"}`},
+  return el("td", {class: `entry term${entry.term % 4}${entry.durable ? "" : " volatile"}`},
     el("b", {}, `term ${entry.term}`),
     el("span", {class: "state"}, state.filter(Boolean).join(" ") || "● synced"),
-    el("small", {}, RUN.texts[entry.text] ?? ""));
+    el("small", {}, /^voters /.test(words) ? words.replaceAll(/\/\d+/g, "") : words));
 }
 
 /**
@@ -41,7 +43,8 @@ function replicaTable(shard, at) {
   const table = listTable(
     ["replica", "synced", "committed", ...indexes.map((index) => `entry ${index}`)],
     replicas.map(({node, log, role, words}) => el("tr", {class: role < 0 && "off"},
-      el("th", {scope: "row"}, `node ${node}${role === 3 ? " ★" : ""}`, el("small", {}, words)),
+      el("th", {scope: "row"}, `node ${node}${role === 3 ? " ★" : ""}`, el("small", {}, words),
+        el("small", {}, conditionAt(node, at))),
       el("td", {class: "number"}, log ? String(log.durable) : "—"),
       el("td", {class: "number"}, log ? String(log.committed) : "—"),
       ...indexes.map((index) => replicaEntry(log, index)))));
@@ -73,7 +76,7 @@ function showFlights(parent, at, shards, onHold) {
   const shown = heartbeatsLast.slice(0, ROWS_SHOWN);
   const items = shown.map((flight) => {
     const isLate = flight.took > USUAL_FLIGHT && flight.kind !== "request";
-    const fate = flight.kind === "request" ? "no reply yet"
+    const fate = flight.kind === "request" ? "no reply yet" : flight.isHeld ? "held"
       : flight.took < 0 ? "never arrives" : isLate ? `delayed by ${span(flight.took)}` : "";
     // The time keeps update() from reusing the button of an earlier message.
     const names = {"aria-label": `Hold: ${flight.words}`, "data-sent": flight.at};
@@ -93,11 +96,10 @@ function showFlights(parent, at, shards, onHold) {
  */
 function showTransactions(parent, at) {
   const all = transactionsAt(at);
-  const rows = all.slice(-TRANSACTIONS_SHOWN).flatMap((transaction) => {
-    const {id, shards} = transaction;
+  const rows = all.slice(-TRANSACTIONS_SHOWN).flatMap(({id, name, shards}) => {
     const [anchor, coordinator] = id.split(/[-.]/).map(Number);
     const title = el("th", {scope: "rowgroup", rowspan: shards.size, title: id},
-      `no. ${all.indexOf(transaction) + 1}`, el("small", {}, `of node ${coordinator}`));
+      name, el("small", {}, `of node ${coordinator}`));
     const own = RUN.script?.shards ?? RUN.shards;
     return [...shards].sort(([a], [b]) => a - b).map(([shard, {state, writes, locks}], i) =>
       el("tr", {}, i === 0 ? title : null,

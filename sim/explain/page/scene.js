@@ -19,6 +19,7 @@ const MESSAGE_KINDS = ["", "pre-vote", "pre-vote-reply", "vote", "vote-reply", "
  * @property {number} from
  * @property {number} to
  * @property {string} kind as a script names it; empty if it cannot be held
+ * @property {boolean} isHeld by a line of the script
  * @property {string} label a few letters
  * @property {string} words
  */
@@ -26,7 +27,7 @@ const MESSAGE_KINDS = ["", "pre-vote", "pre-vote-reply", "vote", "vote-reply", "
 /** @param {number} shard */
 function shardName(shard) {
   const own = RUN.script?.shards ?? RUN.shards;
-  return shard < own ? `shard ${shard}` : `standby's shard ${shard - own}`;
+  return shard < own ? `shard ${shard}` : `shard ${shard - own} of site 1`;
 }
 
 /** @param {number} node */
@@ -58,6 +59,17 @@ function processAt(node, at) {
   const ending = ["stopped", "halted", "killed", "no power"][life.how];
   const trouble = !runs ? ending : isPaused ? "paused" : "";
   return {exists: true, runs, since: life.from, trouble};
+}
+
+/**
+ * What its roles do not show, such as "standby"; mostly empty.
+ * @param {number} node
+ * @param {number} at
+ * @returns {string}
+ */
+function conditionAt(node, at) {
+  const row = rowsUntil(CONDITIONS, at).findLast((each) => CONDITIONS.node[each] === node);
+  return row === undefined ? "" : RUN.texts[CONDITIONS.text[row]];
 }
 
 /**
@@ -118,7 +130,8 @@ function messageFlight(row) {
     9: "vote: no", 10: append, 12: `ack ${m.index}`, 13: `lacks ${m.index}`, 18: "take over"};
   const {at, took, shard, from, to} = m;
   const kind = MESSAGE_KINDS[m.kind >> 1] ?? "";
-  return {at, took, shard, from, to, kind, label: labels[m.kind] ?? "", words: messageWords(m)};
+  const label = labels[m.kind] ?? "", isHeld = HELD_UNTIL.has(row);
+  return {at, took, shard, from, to, kind, isHeld, label, words: messageWords(m)};
 }
 
 /** @param {number} row */
@@ -129,7 +142,7 @@ function callFlight(row) {
   const words = from === to
     ? `node ${from} asks its own replica: ${label}`
     : `node ${from} → node ${to}: ${label}`;
-  return {at, took, shard, from, to, kind: "request", label, words};
+  return {at, took, shard, from, to, kind: "request", isHeld: false, label, words};
 }
 
 /**
@@ -140,8 +153,14 @@ function callFlight(row) {
 function flightsAt(at, shards) {
   const out = [];
   for (const row of shards.flatMap((shard) => SENT_OF[shard])) {
-    const took = SENT.took[row] < 0 ? LOST_FLIGHT : SENT.took[row];
-    if (SENT.at[row] <= at && at < SENT.at[row] + took) out.push(messageFlight(row));
+    const sent = SENT.at[row];
+    if (sent > at) continue;
+    let end = sent + (SENT.took[row] < 0 ? LOST_FLIGHT : SENT.took[row]);
+    // A held message waits in its sender, and dies with it.
+    const release = SENT.took[row] < 0 ? HELD_UNTIL.get(row) : undefined;
+    const life = release && LIVES[SENT.from[row]].findLast((each) => each.from <= sent);
+    if (life) end = Math.min(release, life.to);
+    if (at < end) out.push(messageFlight(row));
   }
   for (const row of rowsUntil(CALLS, at)) {
     const caller = processAt(CALLS.from[row], at);
@@ -150,12 +169,15 @@ function flightsAt(at, shards) {
         CALLS.from[row] !== CALLS.to[row] && shards.includes(CALLS.shard[row]))
       out.push(callFlight(row));
   }
-  return out.sort((a, b) => a.at - b.at);
+  // A sender repeats what gets no answer.
+  const firsts = new Map(out.toReversed().map((each) => [`${each.shard} ${each.words}`, each]));
+  return [...firsts.values()].sort((a, b) => a.at - b.at);
 }
 
 /**
  * @typedef {object} Transaction
  * @property {string} id
+ * @property {string} name
  * @property {Map<number, {state: string, writes: string, locks: string}>} shards
  */
 
@@ -168,12 +190,12 @@ function transactionsAt(at) {
   /** @type {Map<string, Transaction>} */
   const all = new Map();
   for (const row of rowsUntil(TRANSACTIONS, at)) {
-    const [id, state, writes, locks] = ["id", "state", "writes", "locks"].map(
-      (name) => RUN.texts[TRANSACTIONS[name][row]]);
+    const [id, name, state, writes, locks] = ["id", "name", "state", "writes", "locks"].map(
+      (column) => RUN.texts[TRANSACTIONS[column][row]]);
     const {shards} = all.get(id) ?? {shards: new Map()};
     const shard = TRANSACTIONS.shard[row];
     shards.set(shard, {state, writes: writes || shards.get(shard)?.writes, locks});
-    all.set(id, {id, shards});
+    all.set(id, {id, name, shards});
   }
   return [...all.values()];
 }

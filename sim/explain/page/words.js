@@ -8,7 +8,9 @@ const DEMANDS = {
     "start and its answer.",
   two_phase: "All shards of a transaction commit it, or none does, and as its anchor has decided.",
   election: "A term of a shard has at most one leader, and a majority has voted for it on disk.",
-  vote: "A node votes at most once in a term, and its term never decreases.",
+  vote:
+    "A node votes at most once in a term, never forgets its term or vote, and votes for no " +
+    "candidate that lacks a committed entry.",
   completeness: "A new leader has every entry that was committed before its term.",
   commit:
     "An index is committed with one term only, on all nodes, and a leader commits only by " +

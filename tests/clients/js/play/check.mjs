@@ -90,7 +90,7 @@ scenario("each lesson holds with its rule, and fails without it", async (reader)
       await reader.openLesson("free");
       await reader.openLesson(lesson.name);
       await reader.switchRule(without);
-      assert.match(await reader.text("verdict"), without ? /Violated: safety\// : /Held/, lesson.name);
+      assert.match(await reader.text("verdict"), without ? /Violated: safety\// : /No violation/, lesson.name);
       await follow(reader, lesson, without);
       assert.equal((await replaySaved(reader)).code, without ? 10 : 0, lesson.name);
       if (!without) assert.doesNotMatch(await reader.text("requests"), /WRONG/);
@@ -183,10 +183,23 @@ scenario("a wrong plan is refused, and the last run stays", async (reader) => {
   await reader.act("Run the edited plan");
   assert.match(await reader.text("error"), /line 2: "<b>kill<\/b>" is no action/);
   assert.equal(await reader.text("hash"), hash);
-  await reader.act("Lose disk");
+  await reader.act("Start again", "Lose disk");
   await reader.choose(2);
   await reader.act("Lose disk");
   assert.match(await reader.text("verdict"), /more than can be survived/);
+});
+
+scenario("no click and no typed line is lost", async (reader) => {
+  const plan = reader.page.locator("#plan");
+  await plan.fill(`${await plan.inputValue()}at 50 get 2 bill\n`);
+  await reader.act("Write");
+  // The fifth node is one too many.
+  await reader.page.evaluate(() => [1, 2, 3, 4, 5].forEach(() => document.getElementById("add")?.click()));
+  await reader.see("at most 7 nodes");
+  await reader.settled();
+  await reader.page.reload();
+  await reader.settled();
+  assert.match(await plan.inputValue(), /get 2 bill\nat [\d.]+ put 1 anna 10\n(at [\d.]+ add\n){4}$/);
 });
 
 scenario("the plan of a seed can be watched", async (reader) => {
@@ -205,7 +218,7 @@ scenario("the recorded lessons need no server", async (reader) => {
   assert(await reader.page.getByRole("button", { name: "Kill" }).isHidden());
   for (const lesson of await lessonsOf(reader)) {
     await reader.openLesson(lesson.name);
-    assert.match(await reader.text("verdict"), /Held/);
+    assert.match(await reader.text("verdict"), /No violation/);
     await reader.switchRule(true);
     assert.match(await reader.text("verdict"), /Violated/);
   }

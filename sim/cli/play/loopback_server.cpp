@@ -1,4 +1,4 @@
-#include "sim/play/loopback_server.h"
+#include "sim/cli/play/loopback_server.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>

@@ -75,8 +75,8 @@ class Playground {
     this.draft = draftOf(FREE_PLAN);
     /** The one that is shown. */
     this.shown = this.draft;
-    /** @type {Map<string, Draft>} by lesson, so that a look at another one loses no clicks */
-    this.drafts = new Map();
+    /** The text that the present lesson, or free play, began with. */
+    this.first = FREE_PLAN;
     this.listen();
     this.open();
   }
@@ -95,10 +95,15 @@ class Playground {
     onPress("next", () => this.goToStep(this.step + 1));
     for (const id of ["rule", "without"]) {
       byId(id).addEventListener("change", () => this.run(
-        {...this.draft, without: inputById("without").checked ? inputById("rule").value : ""}));
+        {...this.edited(), without: inputById("without").checked ? inputById("rule").value : ""}));
     }
     onPress("undo", () => this.run({...this.draft, added: this.draft.added.slice(0, -1)}));
     onPress("run", () => this.run(draftOf(inputById("plan").value)));
+    onPress("reset", () => {
+      this.step = 0;
+      this.stage.wanted = this.lesson?.shards ?? null;
+      this.run(draftOf(this.first), 0);
+    });
     onPress("save", () => {
       const href = URL.createObjectURL(new Blob([textOf(this.shown)], {type: "text/plain"}));
       el("a", {href, download: "play.plan"}).click();
@@ -125,8 +130,28 @@ class Playground {
     byId("lesson").hidden = !lesson;
     byId("rule-choice").hidden = Boolean(lesson);
     if (lesson) inputById("rule").value = lesson.rule;
-    const first = draftOf(lesson?.plan ?? (plan || FREE_PLAN));
-    this.run(this.drafts.get(lesson?.name ?? "") ?? first, lesson?.steps[0].at ?? 0);
+    this.first = lesson?.plan ?? (plan || FREE_PLAN);
+    // Until it is shown, a click would get the time and the nodes of the last one.
+    byId("actions").inert = true;
+    const kept = recordings ? null : sessionStorage.getItem(this.first);
+    this.shown = draftOf(this.first);
+    this.run(kept ? JSON.parse(kept) : this.shown, 0);
+  }
+
+  /**
+   * So that neither a reload nor a look at another lesson loses a click.
+   * @param {Draft} draft
+   */
+  keep(draft) {
+    this.draft = draft;
+    if (!this.setup.recordings) sessionStorage.setItem(this.first, JSON.stringify(draft));
+  }
+
+  /** The newest plan, with what the reader has typed and not yet run. */
+  edited() {
+    const typed = inputById("plan").value;
+    const isPending = this.draft !== this.shown;
+    return isPending || typed === textOf(this.shown) ? this.draft : draftOf(typed);
   }
 
   /**
@@ -136,8 +161,9 @@ class Playground {
   act(action, from) {
     const {now, playing} = this.stage.player;
     const at = Math.min(from ?? now + 1, RUN.script.length - 1);
-    const added = [...this.draft.added, `at ${at / 1000} ${action}`];
-    this.run({...this.draft, added}, Math.max(at, Math.min(now, RUN.script.length - 1)), playing);
+    const draft = this.edited();
+    const added = [...draft.added, `at ${at / 1000} ${action}`];
+    this.run({...draft, added}, Math.max(at, Math.min(now, RUN.script.length - 1)), playing);
   }
 
   /**
@@ -160,23 +186,39 @@ class Playground {
    * @param {boolean} [plays] from there on
    */
   async run(draft, at = this.stage.player.now, plays = false) {
-    this.draft = draft;
+    this.keep(draft);
     cancelAnimationFrame(this.stage.player.frame);
     byId("main").setAttribute("aria-busy", "true");
     const recording = await this.recordingOf(draft).catch((error) => error);
     if (this.draft !== draft) return;
-    byId("main").setAttribute("aria-busy", "false");
+    const before = {...draft, added: draft.added.slice(0, -1)};
+    // Of several quick clicks, the earlier ones may be possible.
+    if (recording instanceof Error && draft.added.length > this.shown.added.length + 1)
+      await this.run(before, at);
+    else if (recording instanceof Error) this.refused(draft);
+    else this.show(draft, recording, at, plays);
     byId("error").hidden = !(recording instanceof Error);
-    if (recording instanceof Error) {
-      fill("error", `Not run: ${recording.message}`);
-      this.draft = this.shown;
-      inputById("without").checked = this.shown.without !== "";
-      if (RUN) this.stage.player.seek(this.stage.player.now);
-      else inputById("plan").value = textOf(draft);
-      return;
-    }
+    if (recording instanceof Error) fill("error", `Not run: ${recording.message}`);
+    if (this.draft === this.shown) byId("main").setAttribute("aria-busy", "false");
+  }
+
+  /** @param {Draft} draft */
+  refused(draft) {
+    this.keep(this.shown);
+    inputById("without").checked = this.shown.without !== "";
+    if (byId("actions").inert) inputById("plan").value = textOf(draft);
+    else this.stage.player.seek(this.stage.player.now);
+  }
+
+  /**
+   * @param {Draft} draft
+   * @param {unknown} recording
+   * @param {number} at
+   * @param {boolean} plays
+   */
+  show(draft, recording, at, plays) {
     this.shown = draft;
-    this.drafts.set(this.lesson?.name ?? "", draft);
+    byId("actions").inert = false;
     load(recording);
     if (draft.base !== this.lesson?.plan) this.stage.wanted = null;
     this.showPlan();
@@ -206,7 +248,7 @@ class Playground {
     const headline = (mark, words) => el("p", {}, el("b", {}, mark), " ", words);
     if (REPORT.outcome === "pass") {
       const checkers = plural(Object.keys(REPORT.checks).length, "checker");
-      fill("verdict", headline("✓ Held.", `In the whole run, ${checkers} found no violation.`));
+      fill("verdict", headline("✓ No violation.", `${checkers} have watched the whole run.`));
     } else if (REPORT.outcome === "inconclusive") {
       fill("verdict", headline("? No verdict:", REPORT.class), el("p", {}, REPORT.detail ?? ""));
     } else {
@@ -239,7 +281,7 @@ class Playground {
     setUsable("previous", this.step > 0);
     setUsable("next", this.step < steps.length - 1);
     fill("narration", this.shown.without === rule ? step.without : step.text,
-      isChanged ? el("em", {}, " (You have changed the plan, so the run may differ.)") : null);
+      isChanged ? el("em", {}, " (You have changed the plan, so this text may not fit the run.)") : null);
     fill("code-links", ...step.code.map((code) => el("button", {onclick: () => {
       fill("code-title", `${code.file}, line ${code.line}`);
       fill("code-text", code.text);

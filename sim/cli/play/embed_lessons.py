@@ -6,7 +6,7 @@ lines that begin with "#  ":
     # title: ...
     # question: ...
     # rule: NAME            of sim/plan/rules.h
-    # shards: 0 1           those that the page shows; default: all
+    # shards: 0 1           those that the page shows, or "none"; default: all
     # step MS: ...          what the reader sees when the script has reached this time
     # without: ...          the text of that step when the rule is switched off
     # shows: TEXT           words of an event since the step before, on which the text relies; tests look for them
@@ -20,7 +20,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 FIELD = re.compile(r"^# (title|question|rule|shards|step [\d.]+|without|shows|shows without|code): (.*(?:\n#  .*)*)",
                    re.MULTILINE)
 
@@ -54,7 +54,7 @@ def lesson_of(path: Path) -> dict[str, Any]:
         elif name == "code":
             steps[-1][name].append(excerpt(*text.split()))
         else:
-            lesson[name] = [int(word) for word in text.split()] if name == "shards" else text
+            lesson[name] = [int(word) for word in text.split() if word != "none"] if name == "shards" else text
     if missing := {"title", "question", "rule"} - lesson.keys():
         raise ValueError(f"it has no {' and no '.join(sorted(missing))}")
     return lesson
@@ -71,7 +71,7 @@ def main(out: str, dependencies: str, *files: str) -> None:
         texts = (lesson["name"], lesson["rule"], lesson["plan"], json.dumps(lesson))
         rows.append("      Lesson{" + ", ".join(f'R"~~~~({text})~~~~"' for text in texts) + "},\n")
     Path(out).write_text(
-        '#include "sim/play/lessons.h"\n\n#include <array>\n\nnamespace drumlin::sim {\n\n'
+        '#include "sim/cli/play/lessons.h"\n\n#include <array>\n\nnamespace drumlin::sim {\n\n'
         "std::span<const Lesson> lessons() {\n  static constexpr std::array kLessons = {\n"
         + "".join(rows) + "  };\n  return kLessons;\n}\n\n}  // namespace drumlin::sim\n", encoding="utf-8")
     target = out.replace(" ", "\\ ")

@@ -1,5 +1,5 @@
 // LoopbackServer: a small HTTP server for one reader's browser. It answers one request at a time in
-// the calling thread, because each may fork a run, which a process with threads could not do safely.
+// the calling thread, because each may fork a run, which is unsafe in a process with threads.
 //
 // Other sites that the reader visits can send requests to loopback too. So it obeys only requests
 // for its own address (against DNS rebinding) that come from its own page, or from no page at all.

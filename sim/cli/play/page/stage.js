@@ -69,6 +69,7 @@ class Stage {
     update(byId("shard"), ...all.map((shard) => el("option", {value: shard}, String(shard))));
     inputById("shard").value = String(this.shard);
     byId("shard-choice").hidden = all.length === 1;
+    byId("logs").hidden = this.shards.length === 0;
   }
 
   /**
@@ -92,7 +93,9 @@ class Stage {
     fill("now", clock(now));
     inputById("time").value = String(now / 1e3);
     byId("time").setAttribute("aria-valuetext", clock(now, 1e3));
-    const recent = happenings.slice(0, this.player.passed()).slice(-EVENTS_SHOWN).reverse();
+    const past = happenings.slice(0, this.player.passed()).slice(-20 * EVENTS_SHOWN).reverse();
+    const recent = past.filter(({words}, i) => past.findIndex((each) => each.words === words) === i)
+      .slice(0, EVENTS_SHOWN);
     // A screen reader could not follow while it plays.
     byId("latest").setAttribute("aria-live", playing ? "off" : "polite");
     update(byId("latest"), recent.length ? `Last: ${recent[0].words}` : null);

@@ -114,7 +114,9 @@ class Controls {
     const {runs} = processAt(this.node, this.now);
     for (const id of ["kill", "pause"]) setUsable(id, runs);
     setUsable("start", !runs);
-    setUsable("add", RUN.nodes < this.maxNodes);
+    // An earlier node would take the number of one that later lines name.
+    setUsable("add", RUN.nodes < this.maxNodes && nodes.length === RUN.nodes);
+    byId("too-late").hidden = now === this.now;
     const hasStandby = isOfStandby(RUN.nodes);
     for (const id of ["damage", "wipe", "replace", "add"]) byId(id).hidden = hasStandby;
     byId("promote").hidden = !hasStandby;

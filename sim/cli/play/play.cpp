@@ -1,4 +1,4 @@
-#include "sim/play/play.h"
+#include "sim/cli/play/play.h"
 
 #include <fmt/format.h>
 
@@ -12,11 +12,11 @@
 #include "sim/cli/fields.h"
 #include "sim/cli/interrupts.h"
 #include "sim/cli/plan_file.h"
+#include "sim/cli/play/lessons.h"
+#include "sim/cli/play/loopback_server.h"
 #include "sim/explain/page.h"
 #include "sim/plan/rules.h"
 #include "sim/plan/script.h"
-#include "sim/play/lessons.h"
-#include "sim/play/loopback_server.h"
 
 namespace drumlin::sim {
 namespace {
@@ -28,7 +28,7 @@ constexpr std::string_view kSavedPlan = "drumlin-sim replay play.plan";
 
 Result<std::string> recording_of(const std::string& text, const Limits& limits) {
   DRUMLIN_ASSIGN(const Plan plan, parse_plan(text));
-  if (script_length(plan) > kLongestPlay) {
+  if (!plan.script.empty() && script_length(plan) > kLongestPlay) {
     return Status(Code::kInvalidArgument,
                   "the page runs at most ten simulated minutes: start again, lower duration_ms, or "
                   "use drumlin-sim explain");

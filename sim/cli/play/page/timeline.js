@@ -3,6 +3,8 @@
 
 /** @typedef {{at: number, words: string}} Happening */
 
+const READ_ROUND = 150e3;
+
 const PHASES = /** @type {Record<string, string>} */ ({
   prepare: "the nodes start",
   clock: "the plan begins",
@@ -11,7 +13,8 @@ const PHASES = /** @type {Record<string, string>} */ ({
 });
 
 /**
- * Heartbeats are left out, and so are the reads that nodes do for themselves.
+ * Heartbeats count only while they may confirm a client's read. The reads that nodes do for
+ * themselves are left out.
  * @param {number[]} shards
  * @returns {Happening[]}
  */
@@ -54,13 +57,19 @@ function happeningsOf(shards) {
     const whose = from === to ? "its own replica" : `node ${to}`;
     if (took >= 0) add(at + took, `node ${from}: ${label} at ${whose} ends: ${reply}`, shard);
   });
+  const reads = rowsUntil(REQUESTS, Infinity)
+    .filter((row) => RUN.script && RUN.texts[REQUESTS.text[row]].startsWith("read"))
+    .map((row) => [REQUESTS.at[row], Math.min(REQUESTS.took[row], READ_ROUND)])
+    .map(([from, took]) => ({from, to: from + took}));
   for (const shard of shards) {
     for (const row of STEPS_OF[shard]) {
       if (![HELD, SERVED, AUDITED].includes(STEPS.what[row]))
         add(STEPS.at[row], stepWords(row), shard);
     }
     for (const row of SENT_OF[shard]) {
-      if (SENT.kind[row] < HEARTBEAT) add(SENT.at[row], messageFlight(row).words, shard);
+      const at = SENT.at[row];
+      if (SENT.kind[row] < HEARTBEAT || reads.some(({from, to}) => from <= at && at < to))
+        add(at, messageFlight(row).words, shard);
     }
   }
   if (RUN.violation) add(RUN.violation.at, `VIOLATION: ${REPORT.detail}`);
