@@ -20,7 +20,6 @@ endforeach()
 
 # The switch for the rules that lessons leave out. Only drumlin-sim links the product's files that obey it.
 drumlin_room(NAME sim/rules COLD FOLDERS rules DEPS base)
-target_compile_definitions(drumlin_sim_rules PRIVATE DRUMLIN_RULE_SWITCHES)
 
 drumlin_room(NAME sim/plan COLD FOLDERS plan DEPS base placement LIBS fmt::fmt)
 

@@ -110,8 +110,8 @@ class Recorder : public RunObserver {
   Table requests{9};
   // at, node (0: the run), text
   Table notes{3};
-  // What a node asks of a shard's leader: at, time until the reply (-1: none), shard, from, to, text
-  // of the command's kind, text of the reply's code
+  // What a node asks of a shard's leader: at, time until the reply (-1: none), shard, from, to,
+  // text of the command's kind, text of the reply's code
   Table calls{7};
   // Each change of a transaction in a shard: at, shard, and the texts of its id, its name, its
   // state, its writes (only at first), and the keys that it has locked now

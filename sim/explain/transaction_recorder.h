@@ -1,5 +1,5 @@
-// TransactionRecorder: fills Recorder::transactions from the commands that a cluster's shards apply,
-// and from their replies.
+// TransactionRecorder: fills Recorder::transactions from the commands that a cluster's shards
+// apply, and from their replies.
 #pragma once
 
 #include <cstdint>

@@ -419,6 +419,22 @@ std::string_view form_of(std::string_view first_word) {
                                : "";
 }
 
+// Whether each name of the comma-separated `list` may stand in the setting `faults`.
+bool names_only_faults(std::string_view list) {
+  // These are not faults at a given time: ways to end the run, and kinds of plans.
+  constexpr std::array<std::string_view, 14> kOthers = {
+      "survivor", "damage_all", "fill",     "full_node", "lost_disks", "old_disk",    "aim", "hold",
+      "theme",    "membership", "capacity", "uneven",    "drill",      "final_repair"};
+  while (!list.empty()) {
+    const std::string_view name = list.substr(0, list.find(','));
+    FaultKind kind{};
+    if (std::ranges::count(kOthers, name) == 0 && !value_of(fault_names(), name, kind))
+      return false;
+    list.remove_prefix(std::min(name.size() + 1, list.size()));
+  }
+  return true;
+}
+
 }  // namespace
 
 std::string_view word_of(OpKind kind) {
@@ -620,18 +636,7 @@ Status Scenario::set(std::string_view key, std::string_view value) {
                                                          : bad("not always, interval or never");
   }
   if (key == "faults") {
-    for (std::string_view rest = value; !rest.empty();) {
-      const std::string_view name = rest.substr(0, rest.find(','));
-      FaultKind kind{};
-      // These are not faults at a given time: ways to end the run, and kinds of plans.
-      constexpr std::array<std::string_view, 14> kOthers = {
-          "survivor", "damage_all", "fill",  "full_node",   "lost_disks",
-          "old_disk", "aim",        "hold",  "theme",       "membership",
-          "capacity", "uneven",     "drill", "final_repair"};
-      if (std::ranges::count(kOthers, name) == 0 && !value_of(fault_names(), name, kind))
-        return bad("unknown fault");
-      rest.remove_prefix(std::min(name.size() + 1, rest.size()));
-    }
+    if (!names_only_faults(value)) return bad("unknown fault");
     faults = value;
     return {};
   }

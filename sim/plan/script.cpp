@@ -106,7 +106,8 @@ Status read_arguments(const ActionForm& form, std::string_view words, Action& ac
   return std::ranges::any_of(action.keys, is_repeated) ? refusal("it names a key twice") : Status();
 }
 
-// Clients, faults and the end of the run are the script's own, so only settings of the nodes are left.
+// Clients, faults and the end of the run are the script's own, so only settings of the nodes
+// are left.
 Status check_settings(const Plan& plan) {
   constexpr std::string_view kObeyed =
       " drumlin-plan # at without seed nodes shards duration_ms audit_ms balance_ms max_lag_ms"

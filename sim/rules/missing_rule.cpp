@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#define DRUMLIN_RULE_SWITCHES
 #include "base/rule.h"
 
 namespace drumlin::sim {

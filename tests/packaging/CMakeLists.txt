@@ -17,7 +17,7 @@ foreach(name IN ITEMS deb image cluster libraries lessons)
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endforeach()
 set_tests_properties(package_build package_build_image package_deb package_image package_cluster package_libraries
-  package_lessons   PROPERTIES LABELS "package;venv" RUN_SERIAL ON)
+  package_lessons PROPERTIES LABELS "package;venv" RUN_SERIAL ON)
 # Needs neither root nor the image.
 add_test(NAME package_helm
   COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python tests/packaging/helm_test.py

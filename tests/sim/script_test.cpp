@@ -68,8 +68,12 @@ TEST(Script, DamagedTextIsRefusedOrMeansOnePlan) {
   Rng rng(1);
   for (int i = 0; i < 20'000; ++i) {
     std::string text = sound;
-    for (uint64_t edits = rng.between(1, 3); edits > 0; --edits)
-      text.replace(rng.below(text.size()), rng.below(3), rng.below(4), rng.pick(kBytes));
+    for (uint64_t edits = rng.between(1, 3); edits > 0; --edits) {
+      const size_t at = rng.below(text.size());
+      const size_t removed = rng.below(3);
+      const size_t inserted = rng.below(4);
+      text.replace(at, removed, inserted, rng.pick(kBytes));
+    }
     const auto plan = scripted(text);
     if (!plan.ok()) continue;
     ++accepted;
@@ -127,9 +131,9 @@ TEST(BalanceChecker, AcceptsEveryTrueHistoryAndNoChangedAnswer) {
     std::map<size_t, std::pair<Action, std::optional<Balances>>> open;
     for (size_t number = 0; number < 60; ++number) {
       if (open.size() < 4 && (open.empty() || rng.chance(1, 2))) {
-        const Action action =
-            request(rng.chance(1, 3) ? "get 1 anna bill cleo"
-                                     : rng.pick(kinds) + std::to_string(rng.below(4)));
+        const std::string amount = std::to_string(rng.below(4));
+        const std::string write = rng.pick(kinds) + amount;
+        const Action action = request(rng.chance(1, 3) ? "get 1 anna bill cleo" : write);
         checker.begin(number, action);
         open[number].first = action;
         continue;

@@ -281,7 +281,7 @@ class Playground {
     setUsable("previous", this.step > 0);
     setUsable("next", this.step < steps.length - 1);
     fill("narration", this.shown.without === rule ? step.without : step.text,
-      isChanged ? el("em", {}, " (You have changed the plan, so this text may not fit the run.)") : null);
+      isChanged ? el("em", {}, " (You have changed the plan, so this text may not fit.)") : null);
     fill("code-links", ...step.code.map((code) => el("button", {onclick: () => {
       fill("code-title", `${code.file}, line ${code.line}`);
       fill("code-text", code.text);
