@@ -149,19 +149,20 @@ class Runs(unittest.TestCase):
     def test_a_plan_that_fails_shrinks_and_fails_again(self):
         with tempfile.TemporaryDirectory() as scratch:
             plan, small = os.path.join(scratch, "a plan"), os.path.join(scratch, "small")
-            sim("run", "--seed", "1", "--duration", "3", "--set", "nodes=3", "--set", "ops=30", "--emit-plan", plan)
+            sim("run", "--seed", "1", "--duration", "3", "--set", "nodes=3", "--set", "ops=30", "--set", "schedules=0",
+                "--emit-plan", plan)
             process = sim("shrink", plan)
             self.assertEqual(process.returncode, 2, process)
             self.assertIn("does not fail", process.stderr)
             with open(plan, "a", encoding="utf-8") as file:
-                file.write("core 1\n")  # no majority, which fails at the end of the run
-            process = sim("shrink", plan, "--for", "25s", "-o", small)
-            self.assertEqual(process.returncode, 12, process)
+                file.write("without sync-before-ack\n")
+            process = sim("shrink", plan, "--for", "15s", "-o", small)
+            self.assertEqual(process.returncode, 10, process)
             line = report(process)
-            self.assertEqual((line["plan"], line["class"]), (small, "crash/halt"))
+            self.assertEqual((line["plan"], line["class"]), (small, "safety/gate"))
             self.assertLess(line["events"]["after"], line["events"]["before"] / 2)
             with open(small, encoding="utf-8") as file:
-                self.assertTrue(file.read().startswith("# class: crash/halt\n# again: drumlin-sim replay "))
+                self.assertTrue(file.read().startswith("# class: safety/gate\n# again: drumlin-sim replay "))
             self.assertEqual(report(sim("replay", small))["events"], line["events"]["after"])
 
     def test_determinism_is_checked(self):

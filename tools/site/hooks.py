@@ -11,6 +11,7 @@ import os
 import posixpath
 import re
 import subprocess
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -21,6 +22,7 @@ CODE_OR_LINK = re.compile(r"`[^`\n]+`|(?P<image>!?)\[(?P<text>[^\]]*)\]\((?P<tar
 ITEM = re.compile(r" *(?:-|\d+\.) +(?=\S)")
 LESSON = re.compile(r"scenarios/lessons/\d+-([\w-]+)\.plan")
 LESSONS_PAGE = "lessons.html"
+SCRATCH = tempfile.TemporaryDirectory()  # has that page until mkdocs copies it
 
 
 def simulator(root: Path) -> Path | None:
@@ -89,6 +91,19 @@ def root_of(config: Any) -> Path:
     return Path(config["docs_dir"]).parent
 
 
+def record_lessons(root: Path) -> Path | None:
+    """The page with the recorded lessons."""
+    program = simulator(root)
+    if program is None:
+        LOG.info("the site has no recorded lessons, because drumlin-sim is not built")
+        return None
+    page = Path(SCRATCH.name, LESSONS_PAGE)
+    if subprocess.run([program, "play", "--record", page], check=False).returncode:
+        LOG.warning("%s could not record the lessons: build it again", program)
+        return None
+    return page
+
+
 def on_files(files: Any, config: Any) -> Any:
     from mkdocs.structure.files import File  # here, because the tests import this module without mkdocs
 
@@ -107,15 +122,11 @@ def on_files(files: Any, config: Any) -> Any:
     while pages:
         page = pages.pop()
         with_links(root, page, (root / page).read_text(encoding="utf-8"), add)
+    if recorded := record_lessons(root):
+        lessons = File(LESSONS_PAGE, str(root), config["site_dir"], config["use_directory_urls"])
+        lessons.abs_src_path = str(recorded)
+        files.append(lessons)
     return files
-
-
-def on_post_build(config: Any) -> None:
-    program = simulator(root_of(config))
-    if program is None:
-        LOG.info("the site has no recorded lessons, because drumlin-sim is not built")
-    elif subprocess.run([program, "play", "--record", Path(config["site_dir"], LESSONS_PAGE)], check=False).returncode:
-        LOG.warning("%s could not record the lessons: build it again", program)
 
 
 def on_env(env: Any, files: Any, **_: Any) -> Any:
