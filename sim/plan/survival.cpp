@@ -10,7 +10,7 @@
 namespace drumlin::sim {
 namespace {
 
-bool destroys_data(const Fault& fault) {
+bool can_lose_a_copy(const Fault& fault) {
   constexpr std::array kKinds = {FaultKind::kDriveDies, FaultKind::kDriveRollback,
                                  FaultKind::kRotFiles};
   return fault.damages_system_drive() || std::ranges::contains(kKinds, fault.kind) ||
@@ -29,7 +29,7 @@ const Fault* first_swap(const Plan& plan) {
 }  // namespace
 
 bool loses_data(const Plan& plan) {
-  return std::ranges::any_of(plan.faults, destroys_data) || plan.has(FaultKind::kDiverge);
+  return std::ranges::any_of(plan.faults, can_lose_a_copy) || plan.has(FaultKind::kDiverge);
 }
 
 Destruction destruction_of(const Plan& plan) {
@@ -39,7 +39,7 @@ Destruction destruction_of(const Plan& plan) {
   const uint32_t swapped = swap == nullptr ? 0 : 1U << (swap->a - 1);
   uint32_t lossy = swapped;
   for (const Fault& fault : plan.faults) {
-    if (destroys_data(fault) && !fault.swaps_a_disk()) lossy |= 1U << (fault.a - 1);
+    if (can_lose_a_copy(fault) && !fault.swaps_a_disk()) lossy |= 1U << (fault.a - 1);
   }
   const auto leaves_one_copy = [](const Fault& fault) {
     return fault.kind == FaultKind::kReplicas && fault.b == 1;
