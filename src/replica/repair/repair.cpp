@@ -611,6 +611,14 @@ void Repair::log_unrepairable(std::vector<std::string> keys) {
   }
 }
 
+void Repair::rename_unrepairable() {
+  std::vector<std::string> keys;
+  for (const auto& [key, owner] : unrepairable_) {
+    if (keys.empty() || keys.back() != key) keys.push_back(key);
+  }
+  log_unrepairable(std::move(keys));
+}
+
 std::vector<std::string> Repair::unrepairable() {
   std::vector<std::string> whole;
   const auto view = services_.kv.snapshot(kv::Access::kBlocking);

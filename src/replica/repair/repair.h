@@ -111,6 +111,9 @@ class Repair {
   // Objects with damaged pieces that no other replica has, as "bucket/key" in order. Objects that
   // were written again or removed since are left out. Yields.
   std::vector<std::string> unrepairable();
+  // Looks up their names again, because an object may have become an earlier version or been
+  // renamed. That reads all objects of their shards. Yields.
+  void rename_unrepairable();
   // Whether there were any at the last call of unrepairable(), or have been found since.
   bool has_unrepairable() const { return !unrepairable_.empty(); }
   // Returns the value of a piece to another replica. `suffix`: its key after shard and generation.

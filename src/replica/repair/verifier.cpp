@@ -74,6 +74,7 @@ void Verifier::run(const std::vector<Group*>& held) {
   if (coder_ != nullptr && services_.cluster.coding().changes != 0 && !check_coded()) return;
   if (files != nullptr && files->drives().changes() != drive_changes)
     report_.unchecked.emplace_back("the files of a drive that came or went during the check");
+  repair_.rename_unrepairable();
   report_.unrepairable = repair_.unrepairable();
   report_.running = false;
 }

@@ -253,7 +253,10 @@ Status read_settings(const Sources& given, Role role, Settings& settings) {
   const bool names_directory =
       sources.config_file.empty() || !sources.data.empty() || settings.given.contains("node.data");
   // Flags and files have the ports of the machine, but the node on one drive has its own.
-  if (role == Role::kClient && !sources.data.empty() && has_drive_label(sources.data)) {
+  // A drive that is unmounted or empty has no label.
+  const bool is_of_drives = settings.given.contains("node.directories");
+  if (role == Role::kClient && !sources.data.empty() && settings.directories.empty() &&
+      (is_of_drives || has_drive_label(sources.data))) {
     for (const char* name : {"node.listen", "ports.s3", "ports.api", "ports.peer"})
       settings.given.erase(name);
   }

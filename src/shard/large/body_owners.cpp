@@ -103,7 +103,9 @@ class Search {
       id = list->previous;
       if (id && !extended_.insert(*id).second) return {};
     }
-    if (id) found({id->index, id->kind == BodyKind::kLarge}, owner);
+    if (!id) return {};
+    const bool large = id->kind == BodyKind::kLarge;
+    found({id->index, large, large ? 0 : id->ordinal}, owner);
     return {};
   }
 
@@ -121,7 +123,8 @@ class Search {
 std::optional<BodyName> BodyName::of_row(std::string_view key) {
   const auto piece = bodies::PieceKey::decode(key);
   if (!piece) return std::nullopt;
-  return BodyName{piece->body.index, piece->body.generation == bodies::BodyKey::kChunks};
+  const bool large = piece->body.generation == bodies::BodyKey::kChunks;
+  return BodyName{piece->body.index, large, large ? 0 : piece->body.n};
 }
 
 Result<BodyOwners> owners_of(const kv::View& view, const Keys& keys,

@@ -15,10 +15,11 @@
 
 namespace drumlin::shard {
 
-// Identifies a body in the kv (keys.h): its number, and whether it is large.
+// Identifies a body in the kv (keys.h).
 struct BodyName {
   uint64_t index = 0;
   bool large = false;
+  uint32_t ordinal = 0;  // of a small body, because one entry can bring several
   auto operator<=>(const BodyName&) const = default;
   // The body that a row belongs to. nullopt: the row is not a piece of a body.
   static std::optional<BodyName> of_row(std::string_view key);

@@ -14,6 +14,7 @@ import unittest
 
 import botocore.exceptions
 
+from support.api import call_api
 from support.world import BINARY, WorldTest
 
 PATIENCE_S = 60.0
@@ -234,6 +235,29 @@ class AloneWithFiles(Damage):
         self.assertEqual(found.returncode, 1, found.stdout)
         self.assertIn("films/dir/film.mp4 is damaged, and there is no good copy: restore the files below. "
                       "If that does not help, upload it again\n", found.stdout)
+
+
+class NamesOfDamagedObjects(Damage):
+    SETTINGS = {"cluster.shards": "8"}
+
+    def test_a_damaged_version_is_named_as_such_after_a_new_upload(self) -> None:
+        node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
+        s3.create_bucket(Bucket="photos")
+        s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
+        s3.put_object(Bucket="photos", Key="cat.jpg", Body=body_of("cat"))
+        self.flip_in_segment(node, body_of("cat"), 100)
+        self.assertIn("photos/cat.jpg is damaged", self.admin(node, "verify", "--deep").stdout)
+        s3.put_object(Bucket="photos", Key="cat.jpg", Body=body_of("again"))
+        self.assertIn("photos/cat.jpg, an earlier version is damaged", self.admin(node, "verify").stdout)
+
+    def test_of_the_values_of_one_transaction_the_damaged_one_is_named(self) -> None:
+        node = self.world.nodes[0]
+        values = {key: body_of(key).hex() for key in ("good", "bad")}
+        writes = {"namespace": "ledger", "writes": [{"key": key, "value": value} for key, value in values.items()]}
+        self.assertEqual(call_api(self.world, "PUT", "/v1/kv/ledger?partitions=1")[0], 201)
+        self.assertEqual(call_api(self.world, "POST", "/v1/transactions", json.dumps(writes).encode())[0], 200)
+        self.flip_in_segment(node, values["bad"].encode(), 100)
+        self.assertEqual(re.findall(r"ledger/(\w+) is damaged", self.admin(node, "verify", "--deep").stdout), ["bad"])
 
 
 class Alone(Damage):

@@ -113,6 +113,15 @@ TEST_F(ClientSources, AnotherAddressMeansAnotherNode) {
   EXPECT_EQ(asked({.port = 8000}), "127.0.0.1:8001");
 }
 
+TEST_F(ClientSources, AnUnmountedDriveDoesNotMeanTheNodeAtTheMachinesPort) {
+  const std::string file = write("drumlin.toml", R"(
+[node]
+listen = "0.0.0.0"
+directories = ["/mnt/d{1...4}"]
+)");
+  EXPECT_EQ(asked({.config_file = file}), "nobody");
+}
+
 TEST_F(ClientSources, ANodeOfAnEarlierReleaseIsAskedAtTheUsualPort) {
   const host::DataDir running = host::open_data_dir(directory.path()).value();
   EXPECT_EQ(asked(), "127.0.0.1:9001");
