@@ -75,7 +75,7 @@ struct VersionItem {
   void fields(auto& a) { a(kept, present); }
 };
 // Equal for two records of a version that have the same bytes, at either site. It changes with the
-// version's date.
+// version's date. Values of a namespace have no ETag, so two with one size and date are equal too.
 uint64_t content_of(const ObjectRecord& object);
 
 // A tombstone is no item. Backups are left out: each belongs to one cluster.

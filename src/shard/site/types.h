@@ -49,7 +49,7 @@ struct SiteItem {
   std::optional<std::string> value;  // nullopt: deleted
   WallTime time{};                   // of its entry
   // The next three are of versions in the feed.
-  bool fresh = false;   // its entry has made the body
+  bool fresh = false;   // its entry has made the body; in a comparison: it may have
   uint64_t former = 0;  // otherwise: content_of() the version before that entry
   std::optional<AppendBase> extends = {};
   // Queries add the rest.

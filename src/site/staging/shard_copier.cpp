@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "shard/buckets/namespaces.h"
 #include "shard/site/items.h"
 
 namespace drumlin::site {
@@ -125,8 +126,11 @@ Result<std::optional<std::string>> ShardCopier::compare_page(const std::string& 
     if (theirs.matched[i] == 0 && !sent.contains(name))
       theirs.items.push_back({name, std::nullopt, s_.c.now()});
   }
-  for (SiteItem& item : theirs.items)
+  for (SiteItem& item : theirs.items) {
     item.announced = theirs.announced;
+    // A value has no ETag, and a move keeps its date, so only the same write proves equal bytes.
+    item.fresh = shard::is_namespace(item.bucket);
+  }
   std::ranges::reverse(theirs.items);  // an append needs the older version that it extends
   differed_ = !theirs.items.empty();
   const auto goes_on = theirs.more ? std::optional(theirs.last) : std::nullopt;

@@ -450,6 +450,23 @@ class BadDays(WithSites):
         self.assertEqual(keys_at(self.second), writers.keys())
         eventually(lambda: "site_feed_full" not in self.conditions(self.first) | self.conditions(self.second))
 
+    def test_a_comparison_tells_values_of_one_size_and_date_apart(self) -> None:
+        def write(*writes: object) -> None:
+            self.api(self.first, 200, "POST", "/v1/transactions", {"namespace": "keys", "writes": writes})
+
+        self.start(settings={"site.feed_bytes": "8192"})
+        self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
+        write({"key": "a", "value": "A" * 3000}, {"key": "b", "value": "B" * 3000})
+        write({"key": "k", "move_from": {"key": "a"}})
+        self.follow(self.second)
+        self.sites.link.cut()
+        write({"key": "k", "move_from": {"key": "b"}})
+        with Writers([self.first]):
+            eventually(lambda: self.status(self.first)["feed_overflowed"])
+        self.sites.link.mend()
+        self.catch_up(self.second)
+        self.assertEqual(self.api(self.second, 200, "GET", "/v1/kv/keys/k")["value"], b"B" * 3000)
+
     def test_a_primary_from_an_old_directory_takes_nothing_from_the_standby(self) -> None:
         self.start()
         self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
