@@ -549,8 +549,14 @@ Result<Response> find_transaction(const KvCall& call) {
   const store::Transacted& done = found->transacted;
   JsonWriter out(call, 200);
   out.add("state", done.outcome == Code::kOk ? "committed" : "aborted");
-  out.add_list("results", done.results.size(),
-               [&](size_t i) { return object_of(done.results[i]); });
+  // A name belongs to the user, and its stored results do not say which keys they are of. So a key
+  // with a policy of its own cannot be shown to have the right to read a counter.
+  const bool is_narrowed = call.who.rights && !call.who.rights->limits.empty();
+  out.add_list("results", done.results.size(), [&](size_t i) {
+    json::object result = object_of(done.results[i]);
+    if (is_narrowed) result.erase("value");
+    return result;
+  });
   out.finish();
   return already_sent();
 }

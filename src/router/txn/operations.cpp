@@ -40,6 +40,16 @@ Quotas::Write quota_write(const shard::BucketRecord& bucket, const store::Operat
   return out;
 }
 
+// A copy must also be allowed with the tags that it brings, as CopyObject must.
+store::Call with_tags_of(const store::Operation& op, store::Call call) {
+  if (!call.access.in.context) return call;
+  auto context = std::make_shared<auth::PolicyContext>(*call.access.in.context);
+  for (const auto& [key, value] : op.attributes.tags)
+    context->add_new_tag(key, value);
+  call.access.in.context = std::move(context);
+  return call;
+}
+
 }  // namespace
 
 void put_results(const shard::Reply& reply, const std::vector<size_t>& places,
@@ -64,7 +74,9 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
       DRUMLIN_ASSIGN(auto found, access_.lookup_for(asked.bucket, asked.key, own, fresh));
       record = records.emplace(asked.bucket, std::move(found)).first;
     }
-    const Status may = access_.may_use_now(record->second, asked.key, own);
+    Status may = access_.may_use_now(record->second, asked.key, own);
+    if (may.ok() && asked.brings_tags())
+      may = access_.may_use_now(record->second, asked.key, with_tags_of(asked, own));
     // The cached record may be from before access was given.
     if (!fresh && may.is(Code::kPermissionDenied)) return parts_of(operations, call, true, purpose);
     DRUMLIN_TRY(may);

@@ -10,6 +10,7 @@
 #include "s3/config/website.h"
 #include "s3/protocol/attributes.h"
 #include "s3/protocol/tags.h"
+#include "store/version_id.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -109,7 +110,14 @@ void add_list(const AdmissionRequest& asking, PolicyContext& out) {
   if (const auto delimiter = query.find("delimiter")) {
     out.add(PolicyKey::kDelimiter, std::string(*delimiter));
   }
-  out.add(PolicyKey::kMaxKeys, std::string(query.find("max-keys").value_or(kDefaultMaxKeys)));
+  const std::string_view limit = query.get("max-keys");
+  out.add(PolicyKey::kMaxKeys, std::string(limit.empty() ? kDefaultMaxKeys : limit));
+}
+
+// An id is accepted in either case, and a policy must match it in both.
+std::string canonical_version(std::string_view text) {
+  const std::optional<uint64_t> id = store::parse_version(text);
+  return id ? store::version_text(*id) : std::string(text);
 }
 
 // https://docs.aws.amazon.com/AmazonS3/latest/API/bucket-policy-s3-sigv4-conditions.html
@@ -179,7 +187,7 @@ std::shared_ptr<const PolicyContext> policy_context(const AdmissionRequest& aski
     add_headers(kOfNewBuckets, asking.headers, *out);
   if (const auto source = asking.headers.find("x-amz-copy-source")) add_source(*source, *out);
   if (const auto version = asking.target.query.find("versionId")) {
-    out->add(PolicyKey::kVersionId, std::string(*version));
+    out->add(PolicyKey::kVersionId, canonical_version(*version));
   }
   const bool lists = asking.operation == Operation::kListObjects ||
                      asking.operation == Operation::kListObjectsV2 ||
@@ -242,7 +250,7 @@ std::shared_ptr<const PolicyContext> with_value(const std::shared_ptr<const Poli
 
 std::shared_ptr<const PolicyContext> with_version(
     const std::shared_ptr<const PolicyContext>& context, std::optional<std::string_view> id) {
-  return id ? with_value(context, PolicyKey::kVersionId, *id) : context;
+  return id ? with_value(context, PolicyKey::kVersionId, canonical_version(*id)) : context;
 }
 
 }  // namespace drumlin::s3

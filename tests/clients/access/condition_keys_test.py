@@ -85,6 +85,23 @@ class ConditionKeysTest(WithUsers):
                       "x-amz-object-lock-retain-until-date": later(days=days).strftime("%Y-%m-%dT%H:%M:%SZ")}
             self.assertEqual((self.by_form(fields), self.by_query(fields)), statuses)
 
+    def test_a_version_is_protected_in_either_case_of_its_id(self) -> None:
+        version = self.alice.head_object(**self.at)["VersionId"]
+        self.policy(self.statement("Deny", "s3:*ObjectVersion", StringEquals={"s3:VersionId": version}))
+        for spelling in (version, "v" + version[1:].upper()):
+            self.denied(self.alice.delete_object, Key="k", VersionId=spelling)
+            self.denied(self.alice.get_object, Key="k", VersionId=spelling)
+            self.denied(self.alice.copy_object, Key="copy", CopySource={**self.at, "VersionId": spelling})
+
+    def test_an_empty_limit_of_a_listing_is_the_default(self) -> None:
+        deny = self.statement("Deny", "s3:ListBucket", NumericGreaterThan={"s3:max-keys": "10"})
+        self.policy({**deny, "Resource": f"arn:aws:s3:::{self.name}"})
+        for query, status in (("?max-keys=10", 200), ("", 403), ("?max-keys=", 403), ("?max-keys=0011", 403)):
+            path = f"/{self.name}{query}"
+            headers = self.world.signed("GET", path, b"", {}, *self.keys["alice"])
+            self.assertEqual(self.status_of(urllib.request.Request(self.world.nodes[0].s3 + path, None, headers)),
+                             status, query)
+
     def test_a_grant_can_depend_on_the_document(self) -> None:
         self.policy(self.statement("Allow", "s3:PutObjectRetention", StringEquals={"s3:object-lock-mode": "GOVERNANCE"},
                                    DateLessThan={"s3:object-lock-retain-until-date": later(days=5).isoformat()}),

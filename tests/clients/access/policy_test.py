@@ -3,12 +3,15 @@
 import base64
 import json
 import os
+import re
+import tempfile
 import typing
 import unittest
 import urllib.error
 import urllib.request
 
 import botocore.exceptions
+from support.api import call_api
 from support.program import run_drumlin
 from support.users import Client, WithUsers
 from support.world import needs_large_bodies
@@ -235,6 +238,25 @@ class PolicyOnOneNode(WithUsers):
         self.assertEqual(self.api("/v1/transactions", json.dumps(by_api))[0], 200)
         self.bob.copy_object(**copy)
         self.assertEqual(self.bob.get_object(Bucket=self.name, Key="copy")["TagCount"], 1)
+        self.put(self.statement([*usual, "s3:*ObjectTagging"], [self.arn(), self.arn("*")], "bob"),
+                 self.statement(["s3:PutObject", "s3:PutObjectTagging"], self.arn("*"), effect="Deny",
+                                StringEquals={"s3:RequestObjectTag/class": "secret"}))
+        self.assert_error("AccessDenied", 403, self.bob.copy_object, **copy)
+        self.assertEqual(self.api("/v1/transactions", json.dumps(by_api))[0], 403)
+
+    def test_a_key_with_a_policy_is_not_told_the_counters_of_a_named_transaction(self) -> None:
+        alice = self.keys["alice"]
+        self.assertEqual(call_api(self.world, "PUT", f"/v1/kv/{self.name}", key=alice)[0], 201)
+        add = {"name": self.name, "namespace": self.name, "writes": [{"key": "balance", "add": 5}]}
+        self.assertEqual(self.api("/v1/transactions", json.dumps(add), "alice")[0], 200)
+        with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+            json.dump({"Statement": {"Effect": "Allow", "Action": "s3:GetObject", "Resource": self.arn("*")}}, file)
+            file.flush()
+            access, secret = re.findall(r"_key +(\S+)", self.admin("keys", "create", "alice", "--policy", file.name))
+        told = [json.loads(call_api(self.world, "GET", f"/v1/transactions/{self.name}", key=key)[1])
+                for key in (alice, (access, secret))]
+        self.assertEqual([(each["state"], each["results"][0].get("value")) for each in told],
+                         [("committed", "5"), ("committed", None)])
 
     @needs_large_bodies
     def test_a_header_without_effect_satisfies_no_condition(self) -> None:
