@@ -334,6 +334,9 @@ class Restorer {
       marker.object.body = {};
       marker.object.size = 0;
       marker.object.expires = {};
+      // A destination of replication may have the last good copy, which this must not delete.
+      for (shard::CopyReceipt& receipt : marker.object.receipts)
+        receipt.skipped = true;
       out.push_back({std::move(marker), {}});
     }
     versions = std::move(out);

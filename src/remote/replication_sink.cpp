@@ -42,7 +42,8 @@ Progress look_at(Work& work, KeyCopier& copier, const std::vector<KeyCopier::Tas
 void add_change(KeyCopier::Task& task, const shard::Event& event) {
   const uint64_t id = event.named ? event.named->id : 0;
   task.from_rank = std::min(task.from_rank, id);
-  task.through_rank = std::max(task.through_rank, event.version);
+  // In a restored bucket, ranks can be above versions: see BucketRow::rank_offset.
+  task.through_rank = std::max({task.through_rank, event.version, id});
   // A former primary may have erased the copy. If its feed has overflowed, it cannot tell a change
   // of tags from a write.
   if (event.what == What::kTagged || event.what == What::kLockSet || event.resent)

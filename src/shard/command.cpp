@@ -66,6 +66,7 @@ template <typename A>
 void fields(A& a, SetTags& v) {
   a(v.bucket, v.incarnation, v.epoch, v.key, v.tags);
   a.required(128, "version", v.id, kConfiguration);
+  a.required(129, "authorised version", v.version, kGuardedTags);
 }
 template <typename A>
 void fields(A& a, CreateBucket& v) {

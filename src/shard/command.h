@@ -134,7 +134,8 @@ struct ReplaceMetadata : PutIf {
   uint64_t version = 0;
 };
 
-// Replaces the tags of an object, and nothing else of it. kNotFound: there is none.
+// Replaces the tags of an object, and nothing else of it. kNotFound: there is none. kPartChanged:
+// it has another `version`.
 struct SetTags {
   static constexpr CommandTraits kTraits{"SetTags",        kObjectTags,        Locking::kKey,
                                          SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};
@@ -144,6 +145,8 @@ struct SetTags {
   std::string key;
   Pairs tags;
   std::optional<uint64_t> id = {};  // of that version; else of the present object
+  // ObjectRecord::version, if the sender's permission depends on the object. 0: any.
+  uint64_t version = 0;
 };
 
 // Changes the object lock of a version: its retention, or its legal hold. kNotFound, kRetained.

@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 31> kFeatures = {
+inline constexpr std::array<std::string_view, 32> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -52,6 +52,7 @@ inline constexpr std::array<std::string_view, 31> kFeatures = {
     "ages that do not follow a clock that jumps",
     "quick ranges of objects with many appends",
     "packs of small bodies",
+    "tags of an authorised version, and receipts that outlast a restore",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
@@ -122,6 +123,9 @@ inline constexpr uint32_t kStepsOfOneEpoch = 28;     // Command::site_epoch
 inline constexpr uint32_t kShortcuts = 29;           // large/types.h
 inline constexpr uint32_t kQueryShards = 29;         // of nodes: replica/transport/query_shards.h
 inline constexpr uint32_t kPacks = 30;               // packs/types.h
+inline constexpr uint32_t kGuardedTags = 31;         // SetTags::version
+inline constexpr uint32_t kRestoredSkips = 31;       // RestoredVersion::skipped_at
+inline constexpr uint32_t kOutdatedCopies = 31;      // after an object's metadata was replaced
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -131,7 +131,7 @@ struct CopyReceipt {
       {};             // of its copies there, the newest last; "": it has no versions
   uint32_t tags = 0;  // these two: digests of what the newest copy has
   uint32_t lock = 0;
-  bool buried = false;  // an older version was copied after it
+  bool buried = false;  // an older version was copied after it, or its metadata is outdated
   bool failed = false;
   bool skipped = false;  // a delete marker of a lifecycle rule, or of the destination
   // Of the newest copy, if that is large enough to be the beginning of a later one. The id alone

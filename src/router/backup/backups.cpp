@@ -175,6 +175,20 @@ Result<backup::Enrolment> serve(const BackupCall& c, const backup::Enrol& reques
   return out;
 }
 
+// A listing lacks them, and they say which destinations must not get this delete marker.
+Result<std::vector<shard::CopyReceipt>> receipts_of(const BackupCall& c,
+                                                    const backup::Partition& from,
+                                                    const shard::ListedKey& marker) {
+  const std::vector<shard::CopyReceipt> none;
+  const shard::ReadVersions read{from.incarnation, std::string(marker.key), marker.of->rank, 1};
+  const auto answer = ask_shard(c.shards, c.shard_of(from), read, c.call.deadline);
+  if (answer.is(Code::kUnsupported)) return none;  // by a release without replication
+  DRUMLIN_TRY(answer.status());
+  DRUMLIN_ASSIGN(const auto found, decode_value<shard::KeyVersions>(*answer, "versions"));
+  if (found.versions.empty() || found.versions.front().object.id != marker.of->id) return none;
+  return found.versions.front().object.receipts;
+}
+
 // A version that changes meanwhile may be left out: the log has that change.
 Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) {
   const backup::Partition& from = request.partition;
@@ -206,6 +220,8 @@ Result<backup::Scanned> serve(const BackupCall& c, const backup::Scan& request) 
       DRUMLIN_ASSIGN(auto object, fetch(c, from, version, std::nullopt, request.takes_lost));
       version.what = object ? Version::What::kObject : Version::What::kRemoved;
       if (object) version.object = std::move(*object);
+    } else {
+      DRUMLIN_ASSIGN(version.object.receipts, receipts_of(c, from, item));
     }
     if (item.of->id == 0) version.object.rank = item.of->rank;
     return version;

@@ -153,14 +153,25 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
          .restored = shard::RestoredVersion{shard::rank_of(object), object.id == 0,
                                             object.source_id, object.source_date},
          .extends = item.extends});
+    // Of all receipts only these stay: such a marker would delete what the destination should keep.
+    for (const shard::CopyReceipt& receipt : object.receipts) {
+      if (marker && receipt.skipped)
+        batch.operations.back().restored->skipped_at.push_back(receipt.remote);
+    }
     for (const shard::LargePiece& piece : item.large) {
       if (piece.body.size > 0 && !drafts.insert(piece.body.number).second)
         return Status(Code::kInvalidArgument, "a draft is named twice");
     }
   }
   const uint32_t shard = c.shard_of(in);
-  DRUMLIN_ASSIGN(const shard::Reply reply,
-                 c.shards.write(shard, command_of(std::move(batch)), c.call.deadline));
+  shard::Command command = command_of(std::move(batch));
+  auto written = c.shards.write(shard, command, c.call.deadline);
+  if (written.is(Code::kUnsupported)) {  // perhaps only below shard::kRestoredSkips
+    for (shard::Operation& op : get<shard::Batch>(command.payload).operations)
+      op.restored->skipped_at.clear();
+    written = c.shards.write(shard, command, c.call.deadline);
+  }
+  DRUMLIN_ASSIGN(const shard::Reply reply, std::move(written));
   if (reply.results.size() != request.items.size())
     return Status(Code::kUnavailable, "the shard has refused the versions");
   // The leader drops the drafts of versions that were there already.

@@ -105,7 +105,8 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     out.found = reply.object.has_value();
     out.version = out.found ? reply.object->version : reply.version;
     if (out.found) out.object = std::move(*reply.object);
-    if (out.found) {
+    // Who names a delete marker is told its date. It counts as an object without tags or ACL.
+    if (out.found || (request.id && reply.named && reply.named->marker)) {
       const auto& attributes = out.object.attributes;
       DRUMLIN_TRY(access_.policies().may_use(record, request.key, call, &attributes));
     }
@@ -236,21 +237,27 @@ Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& cal
   });
 }
 
-// A policy may depend on the object's current tags. Then reading the object checks access.
-Status ObjectRequests::may_change(const shard::BucketRecord& bucket, const std::string& key,
-                                  std::optional<uint64_t> id, const Call& call) {
-  Status may = access_.policies().may_use(bucket, key, call);
-  if (!may.is(Code::kFailedPrecondition)) return may;
-  store::GetObject found{bucket.name, key, false, {}, 0, id};
-  return on(found, call).status();
-}
-
 Result<Written> ObjectRequests::on(store::SetTags& request, const Call& call) {
   const auto set = [&](const shard::BucketRecord& record) -> Result<Written> {
-    DRUMLIN_TRY(may_change(record, request.key, request.id, call));
-    shard::SetTags command{record.name, record.incarnation, record.epoch,
-                           request.key, request.tags,       version_in(record, request.id)};
-    return access_.write_object(record, request.key, command_of(std::move(command)), call);
+    const auto write = [&](uint64_t version) {
+      shard::SetTags command{record.name, record.incarnation, record.epoch,
+                             request.key, request.tags,       version_in(record, request.id),
+                             version};
+      return access_.write_object(record, request.key, command_of(std::move(command)), call);
+    };
+    const Status may = access_.policies().may_use(record, request.key, call);
+    if (may.ok()) return write(0);
+    if (!may.is(Code::kFailedPrecondition)) return may;
+    // The permission depends on the object's tags, owner or ACL. Reading the object checks it, and
+    // so only the object that was read may be changed. The deadline ends the loop.
+    for (;;) {
+      store::GetObject get{record.name, request.key, false, {}, 0, request.id};
+      DRUMLIN_ASSIGN(const GotObject got, on(get, call));
+      if (!got.found) return Written{Written::Outcome::kNothingToMatch, got.version};
+      Result<Written> written = write(got.version);
+      if (written.is(Code::kUnsupported)) return write(0);  // below shard::kGuardedTags
+      if (!written.ok() || written->outcome != Written::Outcome::kChanged) return written;
+    }
   };
   return access_.with_bucket<Written>(request.bucket, request.key, call, set,
                                       ObjectCheck::kDeferred);

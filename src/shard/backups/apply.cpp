@@ -93,6 +93,7 @@ Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op) {
   as.versioning = version.null ? Versioning::kSuspended : Versioning::kEnabled;
   as.rank = version.rank;
   as.marked = op.modified;
+  as.skipped_at = version.skipped_at;
   // An import into the bucket may have used the source's id meanwhile.
   if (version.null || version.source_id.empty()) return std::optional(as);
   DRUMLIN_ASSIGN(const auto taken,

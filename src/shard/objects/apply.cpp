@@ -198,6 +198,11 @@ void update_metadata(Context& c, const ObjectName& name, ObjectRecord before, Ob
   DRUMLIN_CHECK_EQ(after.id, before.id);
   if (named) keep_rank(c, after, rank_of(before));
   after.created = created_after(c, name, before);
+  // Replication can change only the tags and the lock of a copy, so the object needs a new one.
+  if (aspect == Change::Aspect::kAll && c.state.level >= kOutdatedCopies) {
+    for (CopyReceipt& receipt : after.receipts)
+      receipt.buried = !receipt.ids.empty();
+  }
   c.write(c.keys.object(name.incarnation, name.key), after);
   track_expiry(c, name, &before, &after);
   const uint64_t version = after.version;
@@ -425,6 +430,7 @@ Result<Reply> edit_object(Context& c, const Set& set, Change::Aspect aspect, Edi
 
 Result<Reply> apply(Context& c, const SetTags& set) {
   return edit_object(c, set, Change::Aspect::kTags, [&](ObjectRecord& object) {
+    if (set.version != 0 && object.version != set.version) return Detail::kPartChanged;
     object.attributes.tags = set.tags;
     return Detail::kNone;
   });

@@ -43,6 +43,7 @@ struct NewVersion {
   std::optional<WallTime> marked = {};  // the date of a restored or imported delete marker
   std::string source_id = {};           // these two: as in ObjectRecord
   bool source_date = false;
+  std::vector<std::string> skipped_at = {};  // as in RestoredVersion
 
   // As ObjectRecord::id.
   uint64_t id() const {

@@ -112,6 +112,8 @@ Result<ObjectRecord> add_marker(Context& c, const ObjectName& name, uint64_t id,
   marker.object.modified = as.marked.value_or(c.date());
   note_source(c, name, as, marker.object);
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
+  for (const std::string& remote : as.skipped_at)
+    marker.object.receipts.push_back({.remote = remote, .skipped = true});
   if (row) await_copies(c, *row, marker.object, /*marker=*/true);
   DRUMLIN_TRY(add_kept(c, name, marker));
   return marker.object;

@@ -111,8 +111,10 @@ void add_doubt(Context& c, uint64_t incarnation, std::string_view remote, Doubt 
 
 void await_copies(const Context& c, const BucketRow& row, ObjectRecord& version, bool marker) {
   if (row.capture.destinations.empty() || is_replica(version.attributes)) return;
-  for (const std::string& remote : row.capture.destinations)
+  for (const std::string& remote : row.capture.destinations) {
+    if (marker && receipt_for(version, remote) != nullptr) continue;  // from a backup
     version.receipts.push_back({.remote = remote, .skipped = marker && !is_passed_on(c.author)});
+  }
 }
 
 Status note_removal(Context& c, const ObjectName& name, const KeptVersion& version) {

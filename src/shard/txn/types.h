@@ -51,11 +51,13 @@ struct RestoredVersion {
   bool null = false;
   std::string source_id = {};  // these two: as in ObjectRecord
   bool source_date = false;
+  std::vector<std::string> skipped_at = {};  // of a marker: remotes, see CopyReceipt::skipped
   bool operator==(const RestoredVersion&) const = default;
   void fields(auto& a) {
     a(rank, null);
     a.added(1, source_id, kImports);
     a.added(2, source_date, kImports);
+    a.added(3, skipped_at, kRestoredSkips);
   }
 };
 

@@ -88,6 +88,20 @@ class Outsiders(WithUsers):
                 self.assertEqual(seen[0][0], 403)
         self.assertEqual(self.bob.list_objects_v2(Bucket=self.name + "-bob")["KeyCount"], 0)
 
+    def test_nor_does_a_delete_marker(self) -> None:
+        self.alice.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Suspended"})
+        self.alice.put_object(Bucket=self.name, Key="there", Body=b"a secret")
+        self.alice.delete_object(Bucket=self.name, Key="there")
+        self.bob.create_bucket(Bucket=self.name + "-bob")
+        self.assertEqual(self.answer("alice", "GET", f"/{self.name}/there?versionId=null")[0], 405)
+        versions = [f"/{self.name}/{key}?versionId=null" for key in ("there", "where")]
+        pairs = [[self.answer(user, method, version + more) for version in versions]
+                 for user in ("bob", None) for method, more in (("GET", ""), ("HEAD", ""), ("GET", "&tagging="))]
+        pairs.append([self.answer("bob", "PUT", f"/{self.name}-bob/k", x_amz_copy_source=each) for each in versions])
+        for seen in pairs:
+            self.assertEqual(seen[0], seen[1])
+            self.assertEqual(seen[0][0], 403)
+
 
 if __name__ == "__main__":
     unittest.main()

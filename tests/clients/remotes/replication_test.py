@@ -13,6 +13,7 @@ import pathlib
 import random
 import subprocess
 import time
+import typing
 import unittest
 import urllib.error
 import urllib.request
@@ -373,6 +374,44 @@ class ToDrumlin(WithReplication):
         wait_for("it expires", lambda: len(self.s3.list_object_versions(Bucket="source")["Versions"]) == 1)
         self.resync()
         self.assertEqual([read(self.theirs, bucket, "k") for bucket in ("copies", "plain")], [b"newer", b"newer"])
+
+    def test_after_a_restore_a_marker_of_a_lifecycle_rule_is_still_not_copied(self) -> None:
+        self.pair({"lifecycle.day_ms": "500"})
+        self.theirs.create_bucket(Bucket="plain")
+        self.add("remote", "flat", self.other, "plain")
+        self.replicate(rule("flat", ExistingObjectReplication={"Status": "Enabled"}))
+        self.put("expired", Tagging="keep=no")
+        self.s3.put_bucket_lifecycle_configuration(Bucket="source", LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {"Tag": {"Key": "keep", "Value": "no"}}, "Expiration": {"Days": 1},
+             "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}]})
+        wait_for("it expires", lambda: "Versions" not in self.s3.list_object_versions(Bucket="source"))
+        self.put("last")
+        backup = os.path.join(self.world.directory, "backup")
+        self.drumlin("backup", backup)
+        restored = self.start()
+        self.drumlin("restore", backup, world=restored)
+        self.world, self.s3 = restored, restored.s3()
+        self.assertEqual(len(self.s3.list_object_versions(Bucket="source")["DeleteMarkers"]), 1)
+        self.drumlin("admin", "remote", "resume", "flat")
+        self.resync()
+        self.assertEqual(keys_in(self.theirs, "plain"), ["expired", "last"])
+
+    def test_metadata_that_is_replaced_without_rules_is_copied_later(self) -> None:
+        self.pair()
+        at = {"Bucket": "source", "Key": "k"}
+        existing = rule("far", ExistingObjectReplication={"Status": "Enabled"})
+
+        def replicate_type(write: typing.Callable[..., object], kind: str, **more: object) -> None:
+            self.s3.put_bucket_versioning(Bucket="source", VersioningConfiguration={"Status": "Suspended"})
+            write(**at, ContentType=kind, **more)
+            self.s3.put_bucket_versioning(Bucket="source", VersioningConfiguration={"Status": "Enabled"})
+            self.replicate(existing)
+            wait_for("it is copied", lambda: self.status("k") == "COMPLETED")
+            self.assertEqual(self.theirs.head_object(Bucket="copies", Key="k")["ContentType"], kind)
+            self.s3.delete_bucket_replication(Bucket="source")
+
+        replicate_type(self.s3.put_object, "text/plain", Body=b"1")
+        replicate_type(self.s3.copy_object, "text/html", CopySource=at, MetadataDirective="REPLACE")
 
     def test_refusals_and_rights(self) -> None:
         self.pair()
