@@ -75,6 +75,10 @@ struct RunOptions {
   // If set, a script that has failed goes on to its end, so that the observer sees the consequences.
   // This gets the report first, because the nodes or the checkers may crash afterwards.
   std::function<void(const Report&)> on_early_verdict = {};
+  // A script calls this once: before its actions at `pause_at`, or earlier if it has failed. It may
+  // change the plan's lines from that time on, and the run is as if they had been there all along.
+  std::function<void()> on_pause = {};
+  Duration pause_at{};
 };
 
 // `trace_out`: if not null, gets the recorded trace.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -119,6 +120,8 @@ class ScriptRun {
     if (prepare()) {
       missing.emplace(plan_.without);
       clock();
+    } else {
+      pause();
     }
     if (!verdict_.violated()) end();
     world_->trace().event(world_->now(), 0, "end", 0, 0, verdict_.what());
@@ -126,7 +129,7 @@ class ScriptRun {
     if (trace_out != nullptr) *trace_out = world_->trace().recorded();
     if (options_.on_early_verdict && world_->now() < script_ends_) {
       options_.on_early_verdict(result);
-      world_->run_until(script_ends_);
+      play_until(script_ends_, /*stops_at_violation=*/false);
     }
     return result;
   }
@@ -221,13 +224,34 @@ class ScriptRun {
 
   void clock() {
     observer_.on_phase("clock");
-    script_ends_ = world_->now() + script_length(plan_);
-    for (const Action& action : actions_) {
-      world_->at(world_->now() + action.at, [this, &action] {
-        action.when_appends == 0 ? take(action) : waiting_.push_back(&action);
-      });
+    script_begins_ = world_->now();
+    if (options_.pause_at > Duration())
+      play_until(script_begins_ + options_.pause_at - Duration(1), /*stops_at_violation=*/true);
+    pause();
+    script_ends_ = script_begins_ + script_length(plan_);
+    play_until(script_ends_, /*stops_at_violation=*/true);
+  }
+
+  void pause() {
+    if (!options_.on_pause) return;
+    options_.on_pause();
+    actions_ = actions_of(plan_);
+  }
+
+  // An action gets its timer only when its time has come, so nothing depends on later lines.
+  void play_until(Instant time, bool stops_at_violation) {
+    const auto stops = [&] { return stops_at_violation && verdict_.violated(); };
+    while (next_ < actions_.size() && script_begins_ + actions_[next_].at <= time) {
+      const Duration at = actions_[next_].at;
+      if (world_->run_until(stops, script_begins_ + at)) return;
+      for (; next_ < actions_.size() && actions_[next_].at == at; ++next_) {
+        const Action& action = begun_.emplace_back(actions_[next_]);
+        world_->at(world_->now(), [this, &action] {
+          action.when_appends == 0 ? take(action) : waiting_.push_back(&action);
+        });
+      }
     }
-    run_until(script_ends_);
+    (void)world_->run_until(stops, time);
   }
 
   void has_appended(uint32_t node) {
@@ -310,7 +334,9 @@ class ScriptRun {
   const RunOptions& options_;
   NoObserver nobody_;
   RunObserver& observer_ = options_.run_observer != nullptr ? *options_.run_observer : nobody_;
-  const std::vector<Action> actions_ = actions_of(plan_);
+  std::vector<Action> actions_ = actions_of(plan_);
+  size_t next_ = 0;           // in `actions_`
+  std::deque<Action> begun_;  // timers and clients refer to these
   Verdict verdict_;
   std::unique_ptr<World> world_;
   CheckedCluster first_;
@@ -321,6 +347,7 @@ class ScriptRun {
   ScriptDisks disks_{*world_, first_, [this](const std::string& words) { own_step(words); }};
   std::vector<const Action*> waiting_;  // for an append
   std::vector<std::string> own_steps_;
+  Instant script_begins_{};
   Instant script_ends_{};
   std::string excuse_;  // why the violation says nothing about the product
 };

@@ -6,14 +6,15 @@
 #include <boost/json.hpp>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 
 #include "base/hash/digest.h"
 #include "base/text/text.h"
-#include "sim/cli/fields.h"
 #include "sim/cli/interrupts.h"
 #include "sim/cli/plan_file.h"
 #include "sim/cli/play/lessons.h"
 #include "sim/cli/play/loopback_server.h"
+#include "sim/cli/play/paused_run.h"
 #include "sim/explain/page.h"
 #include "sim/plan/rules.h"
 #include "sim/plan/script.h"
@@ -24,39 +25,45 @@ namespace {
 using Response = LoopbackServer::Response;
 
 constexpr Duration kLongestPlay = 10min;
-constexpr std::string_view kSavedPlan = "drumlin-sim replay play.plan";
 
-Result<std::string> recording_of(const std::string& text, const Limits& limits) {
-  DRUMLIN_ASSIGN(const Plan plan, parse_plan(text));
-  if (!plan.script.empty() && script_length(plan) > kLongestPlay) {
-    return Status(Code::kInvalidArgument,
-                  "the page runs at most ten simulated minutes: start again, lower duration_ms, or "
-                  "use drumlin-sim explain");
+// Runs the plans of a reader's clicks. Each is the last one with one more line, so it keeps two runs
+// of the last one waiting: at the time of its last line, and at the start, for a reader who goes back.
+class PlanRunner {
+ public:
+  explicit PlanRunner(const Limits& limits) : limits_(limits) {}
+
+  Result<std::string> recording_of(const std::string& text) {
+    DRUMLIN_ASSIGN(const Plan plan, parse_plan(text));
+    if (!plan.script.empty() && script_length(plan) > kLongestPlay) {
+      return Status(Code::kInvalidArgument,
+                    "the page runs at most ten simulated minutes: start again, lower duration_ms, "
+                    "or use drumlin-sim explain");
+    }
+    for (std::optional<PausedRun>* const run : {&at_last_line_, &at_start_}) {
+      if (*run && !(*run)->fits(plan)) run->reset();
+    }
+    std::optional<PausedRun>& run = at_last_line_ ? at_last_line_ : at_start_;
+    if (!run) run.emplace(plan, Duration(), limits_);
+    Result<std::string> recording = run->finish(plan);
+    run.reset();
+    if (recording.ok() && !plan.script.empty()) answered_ = plan;
+    return recording;
   }
-  Children children(limits);
-  children.start(plan.seed, std::string(kSavedPlan), [&] {
-    Recorder recorder(plan);
-    const auto send = [&](const Report& report) {
-      Children::send(data_of(recorder, report, std::string(kSavedPlan)));
-    };
-    RunOptions options = recorder.options();
-    options.on_early_verdict = send;
-    Report report = run(plan, options);
-    send(report);
-    return report;
-  });
-  ChildResult result = children.wait();
-  if (!result.sent.empty()) return std::move(result.sent.back());
-  const boost::json::object report = object_of(result.line);
-  if (result.exit_code == kExitResources) {
-    return Status(Code::kExhausted,
-                  fmt::format("the run needs more than {} s of CPU time, or too much memory: "
-                              "shorten the plan, or raise --cpu-limit",
-                              limits.cpu_seconds));
+
+  // Call it when the answer has been sent, which it would delay.
+  void prepare_for_next_click() {
+    if (!answered_) return;
+    at_last_line_.emplace(*answered_, Action::parse(answered_->script.back())->at, limits_);
+    if (!at_start_) at_start_.emplace(*answered_, Duration(), limits_);
+    answered_.reset();
   }
-  return Status(Code::kAborted, fmt::format("the run crashed ({}): {}", text_in(report, "class"),
-                                            text_in(report, "detail")));
-}
+
+ private:
+  const Limits limits_;
+  std::optional<Plan> answered_;
+  std::optional<PausedRun> at_last_line_;
+  std::optional<PausedRun> at_start_;
+};
 
 // `recordings`: a JSON object, or null if there is a server.
 std::string page_with(const PlayOptions& options, const std::string& recordings) {
@@ -105,12 +112,13 @@ int play(const PlayOptions& options) {
   if (!listens.ok()) return fail(listens.message() + "; choose another --port");
   Response page{200, "text/html; charset=utf-8", page_with(options, "null")};
   page.policy = policy_for(page.body);
+  PlanRunner runner(options.limits);
   const auto answer = [&](const http::RequestHead& head, const std::string& body) -> Response {
     const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
     if (head.method == "GET" && path == "/") return page;
     if (head.method != "POST" || path != "/run")
       return LoopbackServer::refusal(404, "there are only GET / and POST /run");
-    Result<std::string> recording = recording_of(body, options.limits);
+    Result<std::string> recording = runner.recording_of(body);
     if (recording.ok()) return {200, "application/json", std::move(*recording)};
     return LoopbackServer::refusal(recording.is(Code::kInvalidArgument) ? 400 : 422,
                                    recording.status().message());
@@ -118,17 +126,20 @@ int play(const PlayOptions& options) {
   Interrupts interrupts;
   std::printf("Open http://127.0.0.1:%u/ in a browser. Ctrl-C ends the server.\n", server.port());
   std::fflush(stdout);
-  while (!interrupts.any())
+  while (!interrupts.any()) {
     server.serve(answer);
+    runner.prepare_for_next_click();
+  }
   return kExitHeld;
 }
 
 int record_lessons(const std::string& out, const Limits& limits) {
+  PlanRunner runner(limits);
   std::vector<std::string> members;
   for (const Lesson& lesson : lessons()) {
-    const auto with = recording_of(std::string(lesson.plan), limits);
+    const auto with = runner.recording_of(std::string(lesson.plan));
     const auto without =
-        recording_of(fmt::format("{}without {}\n", lesson.plan, lesson.rule), limits);
+        runner.recording_of(fmt::format("{}without {}\n", lesson.plan, lesson.rule));
     for (const Status& status : {with.status(), without.status()}) {
       if (!status.ok()) return fail(fmt::format("lesson {}: {}", lesson.name, status.message()));
     }

@@ -1,5 +1,6 @@
 // Measures how soon the page of `drumlin-sim play` has shown the result of a click, in a plan of one simulated
-// minute: clicks.mjs CHROMIUM SIMULATOR. Prints the milliseconds of each click as JSON.
+// minute: clicks.mjs CHROMIUM SIMULATOR. The reader clicks forty times on the way, and five times going back.
+// Prints the milliseconds of each click as JSON.
 
 import { launch } from "../console/tab.mjs";
 import { Reader, serve } from "./reader.mjs";
@@ -23,11 +24,20 @@ const timeClick = (/** @type {string} */ id) => new Promise((resolve) => {
 });
 
 const BUTTONS = ["put", "transfer", "kill", "start", "get-all", "pause", "transfer", "power", "start", "get"];
+/** @type {unknown[]} */
 const times = [];
-for (let i = 0; i < 40; ++i) {
-  await reader.goTo(1200 * (i + 1));
-  await reader.choose(1 + (Math.floor(i / 5) % 3));
-  times.push(await reader.page.evaluate(timeClick, BUTTONS[i % BUTTONS.length]));
+
+/** A person needs half a second at least to look at an answer and aim the next click. */
+async function click(/** @type {number} */ at, /** @type {string} */ id) {
+  await reader.goTo(at);
+  await reader.page.waitForTimeout(500);
+  times.push(await reader.page.evaluate(timeClick, id));
 }
+
+for (let i = 0; i < 40; ++i) {
+  await reader.choose(1 + (Math.floor(i / 5) % 3));
+  await click(1200 * (i + 1), BUTTONS[i % BUTTONS.length]);
+}
+for (const at of [40000, 30000, 20000, 10000, 100]) await click(at, "transfer");
 console.log(JSON.stringify(times));
 await browser.close();
