@@ -55,6 +55,8 @@ void Log::add(const Entry& entry) {
       ++queue.dropped;
       dropped_.Increment();
     }
+    // A write that hangs has no outcome to note.
+    if (queue.entries.size() >= kMaxQueuedBytes / 2) failing_gauge_.Set(1);
   });
 }
 
@@ -143,9 +145,9 @@ Status Log::write(bool sync) {
 
 void Log::note_outcome(const Status& written) {
   write_error_ = written.ok() ? "" : written.to_string();
+  failing_gauge_.Set(written.ok() ? 0 : 1);
   if (write_failed_.get() == !written.ok()) return;
   write_failed_.set(!written.ok());
-  failing_gauge_.Set(written.ok() ? 0 : 1);
   if (written.ok()) return observer_.log.info("audit_log", "the audit file is written again");
   observer_.log.error("audit_log", "the audit file cannot be written",
                       {{"why", written.message()}, {"refuses_changes", options_.required}});

@@ -42,8 +42,10 @@ Progress look_at(Work& work, KeyCopier& copier, const std::vector<KeyCopier::Tas
 void add_change(KeyCopier::Task& task, const shard::Event& event) {
   const uint64_t id = event.named ? event.named->id : 0;
   task.from_rank = std::min(task.from_rank, id);
-  // In a restored bucket, ranks can be above versions: see BucketRow::rank_offset.
-  task.through_rank = std::max({task.through_rank, event.version, id});
+  // Only a new version's id tells the newest rank, because in a restored bucket ranks can be above
+  // versions (BucketRow::rank_offset).
+  const bool is_newest = id != 0 && (event.what == What::kWritten || event.what == What::kDeleted);
+  task.through_rank = std::max({task.through_rank, event.version, is_newest ? id : UINT64_MAX});
   // A former primary may have erased the copy. If its feed has overflowed, it cannot tell a change
   // of tags from a write.
   if (event.what == What::kTagged || event.what == What::kLockSet || event.resent)

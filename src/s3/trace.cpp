@@ -9,14 +9,21 @@ namespace drumlin::s3 {
 namespace {
 
 // "BUCKET/KEY", and of the query only the version: the rest may hold a signature.
-std::string resource_of(std::string_view target) {
+std::string resource_of(std::string_view target, bool plus_is_space = false) {
   auto [path, query] = cut(target, '?');
   if (path.starts_with('/')) path.remove_prefix(1);
-  std::string out = percent_decode(path, /*plus_is_space=*/false).value_or(std::string(path));
-  for (; !query.empty(); query = cut(query, '&').second) {
-    if (query.starts_with("versionId=")) out.append("?").append(cut(query, '&').first);
+  std::string out = percent_decode(path, plus_is_space).value_or(std::string(path));
+  for (const auto& [name, value] : parse_query(query).value_or(Parameters())) {
+    if (name == "versionId") out.append("?versionId=").append(value);
   }
   return out;
+}
+
+// Decoded as the operation does it, or the log would name another object.
+std::string source_resource(Operation operation, std::string_view header) {
+  if (operation != Operation::kRenameObject) return resource_of(header, /*plus_is_space=*/true);
+  if (header.starts_with('/')) header.remove_prefix(1);
+  return percent_decode(header, /*plus_is_space=*/false).value_or(std::string(header));
 }
 
 std::string_view source_in(const http::Headers& headers) {
@@ -89,8 +96,8 @@ void add_to_audit_log(audit::Log& log, const http::RequestHead& request, const T
     keys.push_back(each.key + (each.version_id.empty() ? "" : "?versionId=" + each.version_id) +
                    (each.error ? " (" + std::string(info(*each.error).name) + ")" : ""));
   }
-  const std::string source =
-      resource_of(trace.source.empty() ? source_in(request.headers) : trace.source);
+  const std::string source = source_resource(
+      trace.operation, trace.source.empty() ? source_in(request.headers) : trace.source);
   using Kind = auth::Principal::Kind;
   const auto user = trace.kind == Kind::kAnonymous ? std::string_view() : trace.user;
   log.add({now, trace.on_api_port ? "api" : "s3", trace.request_id, user, trace.access_key,

@@ -49,18 +49,19 @@ class Server(unittest.TestCase):
 
     def test_a_run_that_goes_on_from_the_last_one_is_the_same_as_a_replay(self) -> None:
         head = "drumlin-plan 1\nshards 2\nduration_ms 0\n"
-        lines = ["at 100 put 1 anna 5", "at 100 kill 2", "at 100 when 1 appends power 3", "at 2000 transfer 1 anna bill 1",
-                 "at 1999.999 start 2", "at 0 get 3 anna", "at 2500 add", "at 2500 get 1 anna bill",
-                 "without sync-before-ack", "at 2600 put 1 anna 6", "at 9000 heal", "at 9500 get 2 anna"]
-        counts = [*range(1, len(lines) + 1), 4, 3]  # at the end, clicks are undone
+        lines = ["at 100 put 1 anna 5", "at 100 kill 2", "at 100 when 1 appends power 3",
+                 "at 2000 transfer 1 anna bill 1", "at 1999.999 start 2", "at 0 get 3 anna", "at 2500 add",
+                 "at 2500 get 1 anna bill", "without sync-before-ack", "at 2600 put 1 anna 6", "at 9000 heal",
+                 "at 30000 get 2 anna"]
+        counts = [*range(1, len(lines) + 1), len(lines) - 1, 4, 3]  # at the end, clicks are undone
         with tempfile.TemporaryDirectory() as scratch:
             for count in counts:
                 plan = head + "\n".join(lines[:count]) + "\n"
                 status, recording = self.ask(plan)
                 self.assertEqual(status, 200, recording)
                 Path(scratch, "plan").write_text(plan, encoding="utf-8")
-                reports = json.loads(recording)["report"], json.loads(sim("replay", f"{scratch}/plan").stdout)
-                self.assertEqual(*[(each["class"], each["trace_hash"]) for each in reports], plan)
+                shown, again = json.loads(recording)["report"], json.loads(sim("replay", f"{scratch}/plan").stdout)
+                self.assertEqual((shown["class"], shown["trace_hash"]), (again["class"], again["trace_hash"]), plan)
 
     def test_other_origins_are_refused(self) -> None:
         rebound = f"other.example:{self.port}"

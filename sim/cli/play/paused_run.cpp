@@ -82,7 +82,7 @@ PausedRun::~PausedRun() {
 }
 
 bool PausedRun::fits(const Plan& plan) const {
-  return past_of(plan, at_) == past_;
+  return past_of(plan, at_) == past_ && at_ <= script_length(plan);
 }
 
 Result<std::string> PausedRun::finish(const Plan& plan) {

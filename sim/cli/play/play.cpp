@@ -26,8 +26,8 @@ using Response = LoopbackServer::Response;
 
 constexpr Duration kLongestPlay = 10min;
 
-// Runs the plans of a reader's clicks. Each is the last one with one more line, so it keeps two runs
-// of the last one waiting: at the time of its last line, and at the start, for a reader who goes back.
+// Runs the plans of a reader's clicks. Each is the last one with one more line, so two runs of the
+// last one wait: at the time of its last line, and at the start, for a reader who goes back.
 class PlanRunner {
  public:
   explicit PlanRunner(const Limits& limits) : limits_(limits) {}

@@ -274,11 +274,13 @@ bool PolicyCondition::has_variable(PolicyKey key) const {
 bool PolicyCondition::names_owner() const {
   if (operator_->negated || operator_->test != Test::kText) return false;
   if ((if_exists_ || set_ == Set::kAll) && !key_name_.ends_with(":sub")) return false;
-  return std::ranges::all_of(values_, [](const Value& value) {
+  return std::ranges::all_of(values_, [this](const Value& value) {
     const PolicyPattern& pattern = std::get<PolicyPattern>(value);
     // Subjects begin with a label that all have, such as "repo:".
     const std::string start = pattern.fixed_start();
     const size_t colon = start.find(':');
+    if (start.find_first_of(":/") == std::string::npos && key_name_.ends_with(":sub"))
+      return pattern.fixed();
     return pattern.fixed() || (colon == std::string::npos ? 0 : colon + 1) < start.size();
   });
 }

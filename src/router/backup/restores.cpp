@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 #include "base/hash/digest.h"
+#include "router/ask_shard.h"
 #include "router/backup/backups.h"
 #include "router/backup/restore_drafts.h"
 #include "shard/buckets/namespaces.h"
@@ -164,14 +165,16 @@ Result<backup::Nothing> serve(const BackupCall& c, const backup::WriteVersions& 
     }
   }
   const uint32_t shard = c.shard_of(in);
-  shard::Command command = command_of(std::move(batch));
-  auto written = c.shards.write(shard, command, c.call.deadline);
-  if (written.is(Code::kUnsupported)) {  // perhaps only below shard::kRestoredSkips
-    for (shard::Operation& op : get<shard::Batch>(command.payload).operations)
-      op.restored->skipped_at.clear();
-    written = c.shards.write(shard, command, c.call.deadline);
+  const auto skips = [](const shard::Operation& op) { return !op.restored->skipped_at.empty(); };
+  if (std::ranges::any_of(batch.operations, skips)) {
+    DRUMLIN_ASSIGN(const bool can_skip,
+                   has_reached_level(c.shards, shard, shard::kRestoredSkips, c.call.deadline));
+    for (shard::Operation& op : batch.operations) {
+      if (!can_skip) op.restored->skipped_at.clear();
+    }
   }
-  DRUMLIN_ASSIGN(const shard::Reply reply, std::move(written));
+  DRUMLIN_ASSIGN(const shard::Reply reply,
+                 c.shards.write(shard, command_of(std::move(batch)), c.call.deadline));
   if (reply.results.size() != request.items.size())
     return Status(Code::kUnavailable, "the shard has refused the versions");
   // The leader drops the drafts of versions that were there already.

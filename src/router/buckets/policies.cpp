@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "auth/rights.h"
 #include "store/objects.h"
 
 namespace drumlin::router {
@@ -41,6 +42,21 @@ Status Policies::may_use(const shard::BucketRecord& bucket, std::string_view key
   if (object == nullptr) return call.may_use(bucket, rules, key);
   const auth::ObjectRules found{object->owner, object->acl, &object->tags};
   return call.may_use(bucket, rules, key, &found);
+}
+
+bool Policies::ask_about(auth::PolicyKey wanted, const shard::BucketRecord& bucket,
+                         std::string_view key, const store::Call& call) {
+  const auth::Access& access = call.access;
+  if (!access.in.context) return false;
+  const auth::BucketRules* const rules = rules_of(bucket);
+  if (rules != nullptr && rules->policy != nullptr && rules->policy->asks_about(wanted))
+    return true;
+  if (!access.who.rights) return false;
+  const std::string path = bucket.name + "/" + std::string(key);
+  const auto asks = [&](const auth::Action& action) {
+    return access.who.rights->ask_about(wanted, action.name(), path, *access.in.context);
+  };
+  return asks(access.action) || std::ranges::any_of(access.also, asks);
 }
 
 Status Policies::takes(const shard::BucketRecord& bucket, std::string_view acl) {

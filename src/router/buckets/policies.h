@@ -22,6 +22,10 @@ class Policies {
   Status may_use(const shard::BucketRecord& bucket, std::string_view key, const store::Call& call,
                  const shard::ObjectAttributes* object = nullptr);
 
+  // Whether a policy of the bucket or the caller may depend on `wanted` for this call.
+  bool ask_about(auth::PolicyKey wanted, const shard::BucketRecord& bucket, std::string_view key,
+                 const store::Call& call);
+
   // Whether the bucket accepts the ACL, for itself or an object. kPermissionDenied: it blocks
   // public ACLs; kFailedPrecondition: ACLs are disabled.
   Status takes(const shard::BucketRecord& bucket, std::string_view acl);

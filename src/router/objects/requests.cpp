@@ -1,5 +1,6 @@
 #include "router/objects/requests.h"
 
+#include "auth/policy/context.h"
 #include "router/ask_shard.h"
 #include "router/changes/indexes.h"
 #include "router/objects/body_pins.h"
@@ -33,6 +34,18 @@ replica::QueryRequest query_for(const shard::BucketRecord& bucket, uint32_t shar
   query.max_body = request.max_body;
   query.range = request.range;
   return query;
+}
+
+// An imported version also answers to an id of its own, but policies name the id that it shows.
+Status may_use_as_shown(Policies& policies, const shard::BucketRecord& bucket, std::string_view key,
+                        Call call, const shard::NamedVersion& named,
+                        const shard::ObjectAttributes& attributes) {
+  if (named.source_id.empty() || !call.access.in.context) return {};
+  auto context = std::make_shared<auth::PolicyContext>(*call.access.in.context);
+  context->remove(auth::PolicyKey::kVersionId);
+  context->add(auth::PolicyKey::kVersionId, named.source_id);
+  call.access.in.context = std::move(context);
+  return policies.may_use(bucket, key, call, &attributes);
 }
 
 }  // namespace
@@ -109,6 +122,10 @@ Result<GotObject> ObjectRequests::on(store::GetObject& request, const Call& call
     if (out.found || (request.id && reply.named && reply.named->marker)) {
       const auto& attributes = out.object.attributes;
       DRUMLIN_TRY(access_.policies().may_use(record, request.key, call, &attributes));
+      if (request.id && reply.named) {
+        DRUMLIN_TRY(may_use_as_shown(access_.policies(), record, request.key, call, *reply.named,
+                                     attributes));
+      }
     }
     const bool sealed = out.found && !out.object.attributes.seal.empty();
     out.unsatisfiable = answer.unsatisfiable;
@@ -213,13 +230,34 @@ Result<GotObject> ObjectRequests::on(store::FindSourceId& request, const Call& c
   return access_.with_bucket<GotObject>(request.bucket, {}, own, find);
 }
 
+// The version that a write may name in place of `id`: see may_use_as_shown(). If there is none, it
+// is one that never exists, because an import could still bring it.
+Result<std::optional<uint64_t>> ObjectRequests::authorised_version(
+    const shard::BucketRecord& bucket, const std::string& key, std::optional<uint64_t> id,
+    const Call& call) {
+  Policies& policies = access_.policies();
+  if (id.value_or(0) == 0 || !policies.ask_about(auth::PolicyKey::kVersionId, bucket, key, call))
+    return version_in(bucket, id);
+  const shard::GetObject get{bucket.name, bucket.incarnation, bucket.epoch, key, id};
+  const uint32_t shard = access_.shard_of(bucket, key);
+  const auto read = [&] { return ask_shard(shards_, shard, get, call.deadline); };
+  DRUMLIN_ASSIGN(const std::string answer, access_.ask_router(read));
+  DRUMLIN_ASSIGN(const auto reply, shard::decode_get_object_reply(answer));
+  DRUMLIN_TRY(refusal(reply.code, reply.detail, bucket.name));
+  if (!reply.named) return std::optional(UINT64_MAX);
+  const shard::ObjectAttributes of_marker;
+  DRUMLIN_TRY(may_use_as_shown(policies, bucket, key, call, *reply.named,
+                               reply.object ? reply.object->attributes : of_marker));
+  return id;
+}
+
 Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& call) {
   // No ETag matches a missing object. With `present`, shards of all feature levels refuse it.
   if (!request.terms.when.etags.empty()) request.terms.when.present = true;
-  return access_.with_bucket<Written>(request.bucket, request.key, call, [&](const auto& record) {
+  const auto remove = [&](const shard::BucketRecord& record) -> Result<Written> {
     shard::Delete del{record.name, record.incarnation, record.epoch, request.key};
     shard::Command command;
-    const auto version = version_in(record, request.id);
+    DRUMLIN_ASSIGN(const auto version, authorised_version(record, request.key, request.id, call));
     if (is_plain(request.terms) && !version) {
       command.payload = std::move(del);
     } else {
@@ -234,28 +272,31 @@ Result<Written> ObjectRequests::on(store::DeleteObject& request, const Call& cal
       command.author.means = request.terms.means;
     }
     return access_.write_object(record, request.key, std::move(command), call);
-  });
+  };
+  return access_.with_bucket<Written>(request.bucket, request.key, call, remove);
 }
 
 Result<Written> ObjectRequests::on(store::SetTags& request, const Call& call) {
   const auto set = [&](const shard::BucketRecord& record) -> Result<Written> {
-    const auto write = [&](uint64_t version) {
-      shard::SetTags command{record.name, record.incarnation, record.epoch,
-                             request.key, request.tags,       version_in(record, request.id),
-                             version};
-      return access_.write_object(record, request.key, command_of(std::move(command)), call);
-    };
     const Status may = access_.policies().may_use(record, request.key, call);
-    if (may.ok()) return write(0);
-    if (!may.is(Code::kFailedPrecondition)) return may;
+    if (!may.is(Code::kFailedPrecondition)) DRUMLIN_TRY(may);
+    shard::SetTags command{record.name, record.incarnation, record.epoch, request.key,
+                           request.tags};
+    DRUMLIN_ASSIGN(command.id, authorised_version(record, request.key, request.id, call));
+    const auto write = [&] {
+      return access_.write_object(record, request.key, command_of(command), call);
+    };
+    if (may.ok()) return write();
     // The permission depends on the object's tags, owner or ACL. Reading the object checks it, and
     // so only the object that was read may be changed. The deadline ends the loop.
     for (;;) {
       store::GetObject get{record.name, request.key, false, {}, 0, request.id};
       DRUMLIN_ASSIGN(const GotObject got, on(get, call));
       if (!got.found) return Written{Written::Outcome::kNothingToMatch, got.version};
-      Result<Written> written = write(got.version);
-      if (written.is(Code::kUnsupported)) return write(0);  // below shard::kGuardedTags
+      DRUMLIN_ASSIGN(const bool can_guard,
+                     has_reached_level(shards_, got.shard, shard::kGuardedTags, call.deadline));
+      command.version = can_guard ? got.version : 0;
+      Result<Written> written = write();
       if (!written.ok() || written->outcome != Written::Outcome::kChanged) return written;
     }
   };
@@ -264,11 +305,13 @@ Result<Written> ObjectRequests::on(store::SetTags& request, const Call& call) {
 }
 
 Result<Written> ObjectRequests::on(store::SetLock& request, const Call& call) {
-  return access_.with_bucket<Written>(request.bucket, request.key, call, [&](const auto& record) {
-    shard::SetLock set{record.name, record.incarnation, record.epoch, request.key,
-                       request.id,  request.of_hold,    request.lock, request.bypasses};
-    return access_.write_object(record, request.key, command_of(std::move(set)), call);
-  });
+  const auto set = [&](const shard::BucketRecord& record) -> Result<Written> {
+    shard::SetLock command{record.name, record.incarnation, record.epoch, request.key,
+                           request.id,  request.of_hold,    request.lock, request.bypasses};
+    DRUMLIN_ASSIGN(command.id, authorised_version(record, request.key, request.id, call));
+    return access_.write_object(record, request.key, command_of(std::move(command)), call);
+  };
+  return access_.with_bucket<Written>(request.bucket, request.key, call, set);
 }
 
 Result<Written> ObjectRequests::on(store::SetAcl& request, const Call& call) {

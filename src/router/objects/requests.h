@@ -40,6 +40,10 @@ class ObjectRequests {
   Status add_details(const shard::BucketRecord& bucket, const store::GetObject& request,
                      Instant deadline, store::GotObject& got);
   Status add_tier_state(Instant deadline, store::GotObject& got);
+  Result<std::optional<uint64_t>> authorised_version(const shard::BucketRecord& bucket,
+                                                     const std::string& key,
+                                                     std::optional<uint64_t> id,
+                                                     const store::Call& call);
 
   BucketAccess& access_;
   ShardClient& shards_;

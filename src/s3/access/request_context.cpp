@@ -176,7 +176,7 @@ std::shared_ptr<const PolicyContext> policy_context(const AdmissionRequest& aski
   add_given(kOfClients);
   add_given(kOfHeaders);
   if (!continues_upload(asking.operation) && asking.operation != Operation::kRenameObject) {
-    add_given(kOfNewObjects);
+    add_headers(kOfNewObjects, asking.headers, *out);
   }
   // Amazon accepts only "*", so policies that forbid overwriting only test whether the key has a
   // value. A list of ETags, which Drumlin accepts, must not satisfy them.

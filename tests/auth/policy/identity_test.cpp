@@ -275,6 +275,8 @@ TEST(TrustPolicy, APublicProviderNeedsAConditionThatNamesItsCustomer) {
   EXPECT_FALSE(accepts("StringEquals", "aud", R"("drumlin")"));
   EXPECT_FALSE(accepts("StringLike", "sub", R"("*")"));
   EXPECT_FALSE(accepts("StringLike", "sub", R"(["repo:acme/*", "repo:*/site:*"])"));
+  EXPECT_FALSE(accepts("StringLike", "sub", R"("repo*")"));
+  EXPECT_TRUE(accepts("StringLike", "repository", R"("acme/*")"));
   EXPECT_FALSE(accepts("StringNotLike", "sub", R"("repo:other/*")"));
   EXPECT_FALSE(accepts("Null", "sub", R"("false")"));
 }

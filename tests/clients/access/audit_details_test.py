@@ -54,6 +54,21 @@ class Details(WithLines):
             line = self.line_of(alice.delete_objects(Bucket="bucket", Delete={"Objects": [{"Key": k} for k in keys]}))
             self.assertEqual((line["result"], line.get("results"), len(line["keys"])), (result, results, len(keys)))
 
+    def test_the_source_is_the_one_that_was_read(self) -> None:
+        self.start()
+        self.s3.put_bucket_versioning(Bucket="bucket", VersioningConfiguration={"Status": "Enabled"})
+        version = self.s3.put_object(Bucket="bucket", Key="a b", Body=b"x")["VersionId"]
+        self.s3.create_bucket(Bucket="plain")
+        self.s3.put_object(Bucket="plain", Key="a?b", Body=b"x")
+        for path, name, sent, logged in (
+                ("/bucket/copy", "x-amz-copy-source", "bucket/a+b", "bucket/a b"),
+                ("/bucket/copy", "x-amz-copy-source", f"bucket/a%20b?version%49d={version}",
+                 f"bucket/a b?versionId={version}"),
+                ("/plain/moved?renameObject", "x-amz-rename-source", "/plain/a?b", "plain/a?b")):
+            headers = self.world.signed("PUT", path, b"", {name: sent})
+            line = self.line_of(send("PUT", self.node.s3 + path, headers, b""))
+            self.assertEqual((line["status"], line["source"]), (200, logged))
+
     def test_batches_and_transactions(self) -> None:
         self.start()
         self.as_root(201, "PUT", "/v1/kv/things")

@@ -9,10 +9,12 @@ import os
 import pathlib
 import signal
 import ssl
+import subprocess
 import tempfile
 import threading
 import typing
 import unittest
+import unittest.mock
 import urllib.parse
 
 from support.api import Json, basic, eventually
@@ -214,6 +216,22 @@ class Failures(WithAudit):
         self.assert_intact()
         self.assertEqual(self.metric("dropped_total"), 0)
         return [(each["resource"], each["status"]) for each in lines]
+
+    def test_the_metric_shows_a_write_that_hangs(self) -> None:
+        self.start()
+        source = pathlib.Path(__file__).resolve().parent.with_name("faults.c")
+        library, frozen = self.directory / "faults.so", self.directory / "frozen"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(library), FAULTS=str(self.directory)):
+            self.restart(signal.SIGTERM)
+        frozen.write_text(str(self.file))
+        self.addCleanup(frozen.unlink, missing_ok=True)
+        for _ in range(600):  # each line has 20 kB of escapes
+            self.ask(401, "GET", "/v1/kv/things/" + "%01" * 3400)
+        self.assert_error("ServiceUnavailable", 503, self.put, "refused")
+        self.assertEqual(self.metric("failing"), 1)
+        frozen.unlink()
+        eventually(lambda: self.metric("failing") == 0)
 
     def test_changes_are_refused_until_the_file_can_be_written(self) -> None:
         self.start()

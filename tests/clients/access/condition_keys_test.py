@@ -11,6 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from support.imported_versions import IDS, send
 from support.users import WithUsers
 from support.world import REGION, WorldTest, needs_large_bodies, new_client
 
@@ -92,6 +93,34 @@ class ConditionKeysTest(WithUsers):
             self.denied(self.alice.delete_object, Key="k", VersionId=spelling)
             self.denied(self.alice.get_object, Key="k", VersionId=spelling)
             self.denied(self.alice.copy_object, Key="copy", CopySource={**self.at, "VersionId": spelling})
+
+    def test_an_imported_version_is_protected_under_both_of_its_ids(self) -> None:
+        send(self.root.put_object, None, IDS[0], **self.at, Body=b"imported")
+        page = self.alice.list_object_versions(Bucket=self.name, MaxKeys=1)
+        own, plain = page["NextVersionIdMarker"], self.alice.put_object(**self.at, Body=b"x")["VersionId"]
+        self.policy(self.statement("Deny", "s3:*", StringEquals={"s3:VersionId": IDS[0]}))
+        for version in (IDS[0], own):
+            at = {"Key": "k", "VersionId": version}
+            self.denied(self.alice.get_object, **at)
+            self.denied(self.alice.delete_object, **at)
+            self.denied(self.alice.put_object_tagging, **at, Tagging={"TagSet": []})
+            self.denied(self.alice.put_object_legal_hold, **at, LegalHold={"Status": "ON"})
+            self.denied(self.alice.copy_object, Key="copy", CopySource={"Bucket": self.name, **at})
+            answer = self.alice.delete_objects(Bucket=self.name, Delete={"Objects": [at]})
+            self.assertEqual([each["Code"] for each in answer["Errors"]], ["AccessDenied"])
+        for _ in range(2):
+            self.assertEqual(self.alice.delete_object(**self.at, VersionId=plain)["VersionId"], plain)
+        self.assertEqual(self.read(self.alice, "k"), b"imported")
+
+    def test_an_empty_canned_acl_does_not_stand_for_one(self) -> None:
+        self.policy(self.statement("Deny", "s3:PutObjectAcl", Null={"s3:x-amz-acl": "true"}))
+        everybody = {"Type": "Group", "URI": "http://acs.amazonaws.com/groups/global/AllUsers"}
+        document = {"Owner": self.alice.get_object_acl(**self.at)["Owner"],
+                    "Grants": [{"Grantee": everybody, "Permission": "READ"}]}
+        self.alice.put_object_acl(**self.at, ACL="private")
+        self.denied(self.alice.put_object_acl, Key="k", AccessControlPolicy=document)
+        self.assert_error("AccessDenied", 403, lambda: send(self.alice.put_object_acl, None, **self.at,
+                                                            AccessControlPolicy=document, Headers={"x-amz-acl": ""}))
 
     def test_an_empty_limit_of_a_listing_is_the_default(self) -> None:
         deny = self.statement("Deny", "s3:ListBucket", NumericGreaterThan={"s3:max-keys": "10"})

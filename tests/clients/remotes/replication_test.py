@@ -90,11 +90,12 @@ class ToDrumlin(WithReplication):
                      f"--access-key={keys['access_key']}", f"--secret-key={keys['secret_key']}", world=self.other)
         self.replicate(rule("back"), bucket="copies", s3=self.theirs)
 
-    def resync(self) -> None:
-        self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication-reset")[0], 200)
+    def resync(self, world: World | None = None) -> None:
+        source = world or self.world
+        self.assertEqual(call_api(source, "PUT", "/v1/s3/source?replication-reset")[0], 200)
 
         def has_ended() -> bool:
-            status = call_api(self.world, "GET", "/v1/s3/source?replication-reset-status")[1]
+            status = call_api(source, "GET", "/v1/s3/source?replication-reset-status")[1]
             return 0 < status.count(b"Completed") == status.count(b"arn:")
 
         wait_for("the resync ends at all destinations", has_ended)
@@ -390,11 +391,36 @@ class ToDrumlin(WithReplication):
         self.drumlin("backup", backup)
         restored = self.start()
         self.drumlin("restore", backup, world=restored)
-        self.world, self.s3 = restored, restored.s3()
-        self.assertEqual(len(self.s3.list_object_versions(Bucket="source")["DeleteMarkers"]), 1)
-        self.drumlin("admin", "remote", "resume", "flat")
-        self.resync()
+        self.assertEqual(len(restored.s3().list_object_versions(Bucket="source")["DeleteMarkers"]), 1)
+        self.drumlin("admin", "remote", "resume", "flat", world=restored)
+        self.resync(restored)
         self.assertEqual(keys_in(self.theirs, "plain"), ["expired", "last"])
+
+    def test_a_restored_key_with_more_versions_than_a_page(self) -> None:
+        self.start()
+        other = self.start()
+        theirs = other.s3()
+        for bucket in ("source", "copies"):
+            versioned_bucket(theirs, bucket)
+        for _ in range(400):
+            theirs.put_object(Bucket="source", Key="k", Body=b"old")
+        backup = os.path.join(other.directory, "backup")
+        self.drumlin("backup", backup, world=other)
+        self.drumlin("restore", backup, "--bucket", "source")
+        self.add("remote", "far", other, "copies")
+        rules = (b"<ReplicationConfiguration><Rule><Status>Enabled</Status><DeleteReplication><Status>Enabled</Status>"
+                 b"</DeleteReplication><Destination><Bucket>arn:aws:s3:::far</Bucket></Destination></Rule>"
+                 b"</ReplicationConfiguration>")
+        self.assertEqual(call_api(self.world, "PUT", "/v1/s3/source?replication", rules)[0], 200)
+        self.await_delivery("far")  # the first scan would hide a fault
+        first = self.put("k", b"first")
+        wait_for("it is copied", lambda: self.status("k") == "COMPLETED", 20)
+        for _ in range(105):
+            self.put("k", b"later")
+        self.await_delivery("far")
+        self.s3.delete_object(Bucket="source", Key="k", VersionId=first)
+        self.await_delivery("far")
+        self.assertEqual(history(theirs, "copies", "k"), [b"later"] * 105)
 
     def test_metadata_that_is_replaced_without_rules_is_copied_later(self) -> None:
         self.pair()
