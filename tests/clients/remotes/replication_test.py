@@ -13,7 +13,6 @@ import pathlib
 import random
 import subprocess
 import time
-import typing
 import unittest
 import urllib.error
 import urllib.request
@@ -424,20 +423,16 @@ class ToDrumlin(WithReplication):
 
     def test_metadata_that_is_replaced_without_rules_is_copied_later(self) -> None:
         self.pair()
-        at = {"Bucket": "source", "Key": "k"}
-        existing = rule("far", ExistingObjectReplication={"Status": "Enabled"})
-
-        def replicate_type(write: typing.Callable[..., object], kind: str, **more: object) -> None:
+        for note, more in (("old", {"value": "1"}), ("new", {})):
+            write = {"bucket": "source", "key": "k", "metadata": {"note": note}, **more}
             self.s3.put_bucket_versioning(Bucket="source", VersioningConfiguration={"Status": "Suspended"})
-            write(**at, ContentType=kind, **more)
+            status, said = call_api(self.world, "POST", "/v1/transactions", json.dumps({"writes": [write]}).encode())
+            self.assertEqual(status, 200, said)
             self.s3.put_bucket_versioning(Bucket="source", VersioningConfiguration={"Status": "Enabled"})
-            self.replicate(existing)
+            self.replicate(rule("far", ExistingObjectReplication={"Status": "Enabled"}))
             wait_for("it is copied", lambda: self.status("k") == "COMPLETED")
-            self.assertEqual(self.theirs.head_object(Bucket="copies", Key="k")["ContentType"], kind)
+            self.assertEqual(self.theirs.head_object(Bucket="copies", Key="k")["Metadata"], {"note": note})
             self.s3.delete_bucket_replication(Bucket="source")
-
-        replicate_type(self.s3.put_object, "text/plain", Body=b"1")
-        replicate_type(self.s3.copy_object, "text/html", CopySource=at, MetadataDirective="REPLACE")
 
     def test_refusals_and_rights(self) -> None:
         self.pair()

@@ -252,12 +252,13 @@ class NamesOfDamagedObjects(Damage):
 
     def test_of_the_values_of_one_transaction_the_damaged_one_is_named(self) -> None:
         node = self.world.nodes[0]
-        values = {key: body_of(key).hex() for key in ("good", "bad")}
+        values = {key: body_of(key).hex() for key in ("intact", "rotten")}
         writes = {"namespace": "ledger", "writes": [{"key": key, "value": value} for key, value in values.items()]}
         self.assertEqual(call_api(self.world, "PUT", "/v1/kv/ledger?partitions=1")[0], 201)
         self.assertEqual(call_api(self.world, "POST", "/v1/transactions", json.dumps(writes).encode())[0], 200)
-        self.flip_in_segment(node, values["bad"].encode(), 100)
-        self.assertEqual(re.findall(r"ledger/(\w+) is damaged", self.admin(node, "verify", "--deep").stdout), ["bad"])
+        self.flip_in_segment(node, values["rotten"].encode(), 100)
+        said = self.admin(node, "verify", "--deep").stdout
+        self.assertEqual(re.findall(r"ledger/(\w+) is damaged", said), ["rotten"])
 
 
 class Alone(Damage):
