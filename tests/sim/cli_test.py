@@ -160,9 +160,11 @@ class Runs(unittest.TestCase):
             self.assertEqual(process.returncode, 10, process)
             line = report(process)
             self.assertEqual((line["plan"], line["class"]), (small, "safety/gate"))
-            self.assertLess(line["events"]["after"], line["events"]["before"] / 2)
-            with open(small, encoding="utf-8") as file:
-                self.assertTrue(file.read().startswith("# class: safety/gate\n# again: drumlin-sim replay "))
+            self.assertLess(line["events"]["after"], line["events"]["before"])
+            before, after = (pathlib.Path(each).read_text(encoding="utf-8") for each in (plan, small))
+            self.assertTrue(after.startswith("# class: safety/gate\n# again: drumlin-sim replay "))
+            # The first entry of a log is enough to break this rule.
+            self.assertEqual(("\nop " in before, "\nop " in after), (True, False))
             self.assertEqual(report(sim("replay", small))["events"], line["events"]["after"])
 
     def test_determinism_is_checked(self):
