@@ -343,7 +343,7 @@ PARTS = {
                  steps("fuzz", "tools/fuzz", "--seconds", "5"), needs_clang=True),
     "asan-sim": Part(1150, "the simulator, with AddressSanitizer and UBSan",
                       with_asan("asan-sim"), needs_clang=True),
-    "packages": Part(600, "the Debian package, the archive and the image, each on a root file system of its own",
+    "packages": Part(1400, "the Debian package, the archive and the image, each on a root file system of its own",
                      suites("release", labelled("package"), "of packages")),
     "kubernetes-upgrade": Part(240, "the latest release's chart upgraded; a rollout with a pod down; new drives",
                                suites("release", labelled("kubernetes-upgrade"), "of the chart's upgrade")),

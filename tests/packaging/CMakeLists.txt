@@ -4,7 +4,7 @@ if(NOT TARGET drumlin)
   return()
 endif()
 set(dist ${PROJECT_SOURCE_DIR}/build/package/dist)
-# Builds in build/package; the compiler cache has nearly all of it from the release build.
+# Builds in build/package, which takes about twenty minutes on two processors.
 add_test(NAME package_build COMMAND tools/package --out ${dist} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME package_build_image COMMAND tools/image --out ${dist}/drumlin.oci.tar WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(package_build PROPERTIES FIXTURES_SETUP packages TIMEOUT 1800)
