@@ -61,6 +61,16 @@ void Defects::look() {
     in_use_by_id_.emplace_back(storage.node, label_on(*storage.disk).value_or(drives::Label()).id);
   }
   if (former != in_use_by_id_) drives_changed_ = quiet_.now();
+  // Between two looks, a missing file may have been fetched onto a drive that has then gone.
+  for (const auto& [node, id] : former) {
+    const auto is_it = [id](const SimDisk* disk) {
+      return label_on(*disk).value_or(drives::Label()).id == id;
+    };
+    if (std::ranges::any_of(disks_of(cluster_.machine(node)), is_it)) continue;
+    std::erase_if(before_, [node](const auto& each) {
+      return each.first.kind == Defect::Kind::kFileMissing && each.first.node == node;
+    });
+  }
   for (const auto& [id, record] : cluster_.registry().nodes)
     look_at_node(static_cast<uint32_t>(id.value()));
   const auto runs = [this](NodeId id) {
