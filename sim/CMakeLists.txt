@@ -104,13 +104,15 @@ set(lessons ${CMAKE_CURRENT_BINARY_DIR}/lessons)
 file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/lessons/*.plan)
 add_custom_command(
   OUTPUT ${lessons}.cpp
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/play/embed_lessons.py ${lessons}.cpp ${lessons}.d ${files}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cli/play/embed_lessons.py
+          ${lessons}.cpp ${lessons}.d ${files}
   DEPENDS cli/play/embed_lessons.py ${files}
   DEPFILE ${lessons}.d)
 
 drumlin_room(
   NAME sim/cli COLD FOLDERS cli EXCEPT cli/main.cpp
-  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp ${lessons}.cpp
+  GENERATED ${CMAKE_CURRENT_BINARY_DIR}/known.cpp ${CMAKE_CURRENT_BINARY_DIR}/edge_plan_texts.cpp
+            ${lessons}.cpp
   DEPS base http observe placement sim/explain sim/runtime sim/run sim/plan
   LIBS fmt::fmt Boost::json)
 
@@ -120,7 +122,8 @@ get_property(with_rule_switches GLOBAL PROPERTY DRUMLIN_RULE_OBJECTS)
 add_executable(drumlin-sim cli/main.cpp ${counted} ${with_rule_switches})
 set_target_properties(drumlin-sim PROPERTIES ENABLE_EXPORTS ON)  # for --mutant
 target_compile_options(drumlin-sim PRIVATE ${DRUMLIN_COLD_FLAGS})
-target_link_libraries(drumlin-sim PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
+target_link_libraries(drumlin-sim
+  PRIVATE drumlin_sim_cli drumlin_sim_rocksdb processor_check CLI11::CLI11)
 # As in the daemon. Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
   target_link_libraries(drumlin-sim PRIVATE ${DRUMLIN_JEMALLOC})

@@ -169,7 +169,7 @@ size_t ScriptClients::begin(uint32_t node, const std::string& words) {
 void ScriptClients::promote(ApiClient& client, uint32_t node) {
   const size_t number = begin(node, "promote the standby");
   ApiClient::Answer answer = client.ask("POST", "/v1/site/promote", "");
-  // A promotion may take longer than a client waits, and goes on without its request.
+  // The promotion continues after the request has timed out, so poll the site's status.
   for (bool asks = !has_no_effect(answer); asks;
        client.runtime.sleep_for(kScriptRetryPause).ignore()) {
     const ApiClient::Answer site = client.ask("GET", "/v1/site", "");

@@ -134,8 +134,8 @@ struct ReplaceMetadata : PutIf {
   uint64_t version = 0;
 };
 
-// Replaces the tags of an object, and nothing else of it. kNotFound: there is none. kPartChanged:
-// it has another `version`.
+// Replaces only the tags of an object. kNotFound: the object does not exist. kPartChanged: the
+// object's version is no longer `version`.
 struct SetTags {
   static constexpr CommandTraits kTraits{"SetTags",        kObjectTags,        Locking::kKey,
                                          SpaceUse::kGrows, Syncing::kByPolicy, LargeBodies::kNone};

@@ -53,8 +53,10 @@ def lesson_of(path: Path) -> dict[str, Any]:
             steps[-1][name].append(text)
         elif name == "code":
             steps[-1][name].append(excerpt(*text.split()))
+        elif name == "shards":
+            lesson[name] = [int(word) for word in text.split() if word != "none"]
         else:
-            lesson[name] = [int(word) for word in text.split() if word != "none"] if name == "shards" else text
+            lesson[name] = text
     if missing := {"title", "question", "rule"} - lesson.keys():
         raise ValueError(f"it has no {' and no '.join(sorted(missing))}")
     return lesson

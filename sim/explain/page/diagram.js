@@ -502,7 +502,8 @@ class Diagram {
     }
     const [one, other] = out;
     if (other && Math.abs(one.left - other.left) < Math.max(one.width, other.width))
-      one.left = other.left + (other.left + 2 * other.width < this.width ? other.width : -one.width);
+      one.left =
+        other.left + (other.left + 2 * other.width < this.width ? other.width : -one.width);
     return out.filter((mark) => mark.x >= LABELS && mark.x <= this.width);
   }
   drawMarks() {
@@ -534,8 +535,11 @@ class Diagram {
         chosen ? this.color.bad : this.color.text,
       );
       g.font = "11px system-ui, sans-serif";
-      if (!members.has(node))
-        this.text(isOfStandby(node) === isOfStandby(members.keys().next().value) ? "no replica" : "other site", 10, y + height / 2 + 8, LABELS, this.color.dim);
+      if (!members.has(node)) {
+        const sameSite = isOfStandby(node) === isOfStandby(members.keys().next().value);
+        const words = sameSite ? "no replica" : "other site";
+        this.text(words, 10, y + height / 2 + 8, LABELS, this.color.dim);
+      }
     }
     g.font = "12px system-ui, sans-serif";
     const {y, each} = this.clientLane;

@@ -230,8 +230,8 @@ Result<GotObject> ObjectRequests::on(store::FindSourceId& request, const Call& c
   return access_.with_bucket<GotObject>(request.bucket, {}, own, find);
 }
 
-// The version that a write may name in place of `id`: see may_use_as_shown(). If there is none, it
-// is one that never exists, because an import could still bring it.
+// Checks policies on s3:VersionId against the version's shown id, and returns the id for the write.
+// For a missing version it returns an unused id, so the write cannot hit one imported meanwhile.
 Result<std::optional<uint64_t>> ObjectRequests::authorised_version(
     const shard::BucketRecord& bucket, const std::string& key, std::optional<uint64_t> id,
     const Call& call) {
