@@ -1,6 +1,12 @@
-# DRUMLIN_PORTABLE: binaries that need no shared library but glibc's, for releases. What is compiled is the same as
-# ever; the linker takes the static archives of Debian's packages, of libstdc++ and of libgcc.
-add_link_options(-static-libstdc++ -static-libgcc)
+# DRUMLIN_PORTABLE: binaries that need no shared library but glibc's, for releases. The linker takes the static
+# archives of Debian's packages, of libstdc++ and of libgcc.
+add_link_options(-static-libstdc++ -static-libgcc LINKER:--gc-sections)
+
+# Cold rooms are half of our code, and two fifths smaller this way. They cannot use the precompiled header then, so
+# other builds keep -O1. With -Os, GCC aligns functions only for this flag.
+if(DRUMLIN_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(DRUMLIN_COLD_FLAGS -Os -fmin-function-alignment=16 -Wno-invalid-pch)
+endif()
 
 # These two have no archive, but headers that contain the whole implementation.
 add_library(drumlin_fmt STATIC ${CMAKE_CURRENT_LIST_DIR}/portable/fmt.cpp)
