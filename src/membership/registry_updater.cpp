@@ -6,6 +6,7 @@
 
 #include "membership/disks/first_disks.h"
 #include "placement/changes.h"
+#include "placement/cluster_id.h"
 #include "router/ask_shard.h"
 
 namespace drumlin::membership {
@@ -104,7 +105,7 @@ Status RegistryUpdater::impose(const Edit& edit) {
 // settings must not found a second cluster that passes for this one.
 void RegistryUpdater::draw_cluster_id(Registry& first) {
   const std::string drawn = parts_.runtime.secure_bytes(first.cluster_id.size());
-  std::ranges::copy(drawn, first.cluster_id.begin());
+  first.cluster_id = placement::first_cluster_id(drawn, parts_.identity.incarnation);
 }
 
 bool RegistryUpdater::may_name_disks() const {

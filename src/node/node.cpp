@@ -231,7 +231,7 @@ void Node::Parts::build_membership() {
 
 void Node::Parts::build_views() {
   build(monitor, hooks, configured, *data, *registry, *peer_disks, *agreement, *services, *replicas,
-        *router, *catalogue_copy, *completeness, *rotation, *remotes, audit.get());
+        *router, *catalogue_copy, *completeness, *rotation, *remotes, audit.get(), site);
   status = std::make_unique<StatusPage>(StatusPage{
       self, hooks.version, *data, *registry, *peer_disks, *replicas, *completeness, *monitor});
   build(doctor, *registry, *replicas, *monitor, *status, recent_log, stopping);

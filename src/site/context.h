@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -43,6 +44,9 @@ struct Context {
 
   // The one that runs. Not on a stack, which a crash may unwind before the fibers that wait on it.
   std::shared_ptr<Session> session = {};
+
+  // By pair: the URLs of each site that has answered its last greeting with kRefused.
+  std::map<std::string, std::string> unfenced_copies = {};
 
   uint64_t draw_owner() const { return runtime.secure_u64() | 1U; }  // for a fork
   bool leads() const { return local.leader(0) == origin.node && !stopping.cancelled(); }

@@ -42,8 +42,12 @@ Status obey_greeting(Context& c, shard::SiteView& site, const std::string& pair,
 Status greet(Context& c, Link& link, const shard::SiteRecord& linked, const shard::SiteView& site) {
   const std::string id = c.settings.cluster_id();
   const std::string& pair = linked.pair;
-  DRUMLIN_ASSIGN(const Standing other,
-                 link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime));
+  const Result<Standing> answer = link.ask(Greet{standing_of(site, pair, id)}, kShortRequestTime);
+  c.unfenced_copies.erase(pair);
+  if (answer.is(Code::kRefused) && takes_writes(site.record.role))
+    c.unfenced_copies[pair] = router::addresses_of_peer(linked);
+  DRUMLIN_TRY(answer.status());
+  const Standing& other = *answer;
   // The answer may be older than this site's record, so the decision reads that again.
   DRUMLIN_ASSIGN(shard::SiteView now, c.read_site());
   DRUMLIN_TRY(obey_greeting(c, now, pair, linked.key, other));
@@ -59,11 +63,15 @@ void in_rounds(Context& c, Duration every,
   Instant due{};
   uint64_t epoch = 0;
   while (c.runtime.sleep_for(kGreetingPoll, &c.stopping).ok() && !c.stopping.cancelled()) {
+    if (!c.leads()) c.unfenced_copies.clear();
     if (!c.leads() || !c.local.holds(0) || c.local.site(0).revision == 0) continue;
     if (c.runtime.clock().now() < due && c.local.site(0).epoch == epoch) continue;
     const auto site = c.read_site();
     if (!site.ok()) continue;
     epoch = site->record.epoch;
+    std::erase_if(c.unfenced_copies, [&](const auto& each) {
+      return !takes_writes(site->record.role) || !knows_pair(*site, each.first);
+    });
     round(*site);
     due = after(c.runtime.clock(), every);
   }

@@ -90,7 +90,7 @@ Result<std::string> Link::send(const Request& request, Duration timeout) {
   // A directory from before the pairing knows only root's secret, which may have changed since.
   for (const std::string& secret : context_.settings.root_secrets) {
     const std::string key = link_key(secret, pair_);
-    if (answer.is(Code::kPermissionDenied) && key != key_)
+    if ((answer.is(Code::kPermissionDenied) || answer.is(Code::kRefused)) && key != key_)
       answer = send_sealed(seal(request, pair_, key), deadline);
   }
   return answer;

@@ -289,13 +289,28 @@ Result<std::string> authenticate(Context& c, const Envelope& envelope) {
   return former->key;
 }
 
+// Whether a greeting that this site cannot authenticate claims to come from a successor.
+bool names_this_history(Context& c, const Envelope& envelope) {
+  if (!is_one_of<Greet>(envelope) || !c.settings.has_final_id()) return false;
+  const Result<Request> request = decode_request(envelope.request);
+  if (!request.ok()) return false;
+  const Result<shard::SiteView> site = c.read_site();
+  return site.ok() && !knows_pair(*site, envelope.pair) &&
+         accepts_greeting(*site, envelope.pair, c.settings.cluster_id(),
+                          get<Greet>(*request).standing);
+}
+
 }  // namespace
 
 Result<PeerAnswer> answer_peer(Context& c, std::string_view bytes) {
   const Result<Envelope> envelope = decode_envelope(bytes);
   if (!envelope.ok()) return Status(Code::kPermissionDenied, "this route is for another site");
-  DRUMLIN_ASSIGN(std::string key, authenticate(c, *envelope));
-  const PeerService service(c, envelope->pair, std::move(key));
+  Result<std::string> key = authenticate(c, *envelope);
+  // The caller learns only what it has claimed, and needs it to warn its operator.
+  if (key.is(Code::kPermissionDenied) && names_this_history(c, *envelope))
+    return PeerAnswer(encode_answer(Status(Code::kRefused, "it has another root secret")), "");
+  DRUMLIN_TRY(key.status());
+  const PeerService service(c, envelope->pair, std::move(*key));
   const auto serve = [&]<typename R>(const R& request) -> Result<std::string> {
     DRUMLIN_ASSIGN(auto answer, service.on(request));
     if constexpr (std::is_same_v<typename R::Answer, std::string>) {
@@ -307,8 +322,10 @@ Result<PeerAnswer> answer_peer(Context& c, std::string_view bytes) {
   const Result<Request> request = decode_request(envelope->request);
   Result<std::string> answer = request.ok() ? request->visit(serve) : request.status();
   // Each request may be sent again, so the sender need not know more.
-  if (answer.is(Code::kAborted) || answer.is(Code::kOutcomeUnknown) || answer.is(Code::kExhausted))
+  if (answer.is(Code::kAborted) || answer.is(Code::kOutcomeUnknown) ||
+      answer.is(Code::kExhausted) || answer.is(Code::kRefused)) {
     answer = Status(Code::kUnavailable, answer.status().message());
+  }
   return PeerAnswer(encode_answer(std::move(answer)),
                     request.ok() ? change_of_roles(*request) : "");
 }

@@ -68,7 +68,8 @@ constexpr bool is_valid(Standing::Relation relation) {
 
 // Each site sends this to its partner, and one that takes writes to its former ones too. Their keys
 // still open only this request, and the question for objects of tiers. It may also be signed like
-// Enrol, because a directory from before the pairing has no key.
+// Enrol, because a directory from before the pairing has no key. kRefused: the receiver is such a
+// directory and takes writes, but has another root secret, so it obeys nothing.
 struct Greet {
   using Answer = Standing;
   Standing standing;

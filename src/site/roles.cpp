@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/hash/digest.h"
+#include "placement/cluster_id.h"
 #include "router/site_gate.h"
 #include "site/figures.h"
 
@@ -620,7 +621,7 @@ bool accepts_greeting(const SiteView& site, const std::string& pair, const std::
   if (knows_pair(site, pair)) return true;
   const SiteRecord& record = site.record;
   return takes_writes(record.role) && other.owner == record.owner &&
-         other.origin == origin_of(record.origin, cluster);
+         placement::have_same_lineage(other.origin, origin_of(record.origin, cluster));
 }
 
 Standing standing_of(const SiteView& site, const std::string& pair, const std::string& cluster) {

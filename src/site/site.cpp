@@ -1,5 +1,6 @@
 #include "site/site.h"
 
+#include <ranges>
 #include <utility>
 
 #include "router/router.h"
@@ -102,6 +103,10 @@ void Site::stop() {
 
 Result<PeerAnswer> Site::answer_peer(std::string_view request) {
   return site::answer_peer(*context_, request);
+}
+
+std::vector<std::string> Site::unfenced_copies() const {
+  return context_->unfenced_copies | std::views::values | std::ranges::to<std::vector>();
 }
 
 Result<schema::Site> Site::status() {

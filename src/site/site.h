@@ -97,6 +97,10 @@ class Site {
   // with the pair's key. Other failures are in the answer.
   Result<PeerAnswer> answer_peer(std::string_view request);
 
+  // The addresses of each older copy of a former primary that takes writes, and cannot be fenced
+  // because it has another root secret. Only the leader of shard 0 knows them. Does not yield.
+  std::vector<std::string> unfenced_copies() const;
+
   // The commands of operators. They yield. kFailedPrecondition: not in this
   // role; kInvalidArgument; kUnavailable. A change that has begun goes on without its caller.
   Result<schema::Site> status();

@@ -1,1 +1,1 @@
-drumlin_test(NAME site_test DEPS site)
+drumlin_test(NAME site_test DEPS placement site)

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "base/hash/digest.h"
+#include "placement/cluster_id.h"
 #include "tests/site/three_clusters.h"
 
 namespace drumlin::site::test {
@@ -217,6 +218,20 @@ TEST(RoleEnumeration, AnUnknownPairIsAcceptedOnlyFromTheSameHistory) {
   SiteView fork;
   fork.record.owner = 7;
   EXPECT_FALSE(accepts_greeting(fork, "AB", "A", caller));
+}
+
+TEST(RoleEnumeration, ACopyWithANewIdIsStillOfTheSameHistory) {
+  const std::string drawn(16, 'a');
+  const std::string drawn_later(16, 'b');
+  const placement::ClusterId original = placement::first_cluster_id(drawn, 7);
+  Standing caller{.cluster = "B", .epoch = 2, .pairings = 1};
+  caller.origin = hex(original);
+  for (const placement::ClusterId& copy : {placement::descendant_cluster_id(drawn_later, original),
+                                           placement::first_cluster_id(drawn_later, 7)}) {
+    EXPECT_NE(copy, original);
+    EXPECT_TRUE(accepts_greeting({}, "AB", hex(copy), caller));
+  }
+  EXPECT_FALSE(accepts_greeting({}, "AB", hex(placement::first_cluster_id(drawn, 8)), caller));
 }
 
 TEST(RoleEnumeration, AnOlderDirectoryThatHasGotAnotherStandbyIsNotFencedByTheFirst) {

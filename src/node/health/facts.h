@@ -124,6 +124,7 @@ struct Facts {
   site::Figures site;
   std::string site_peer;  // its first URL
   std::string site_problem;
+  std::vector<std::string> unfenced_copies;  // as Site::unfenced_copies()
 
   std::vector<store::RemoteState> remotes;  // as of some seconds ago
 };

@@ -272,6 +272,7 @@ Facts Monitor::facts() const {
   out.site = site::figures_of(view, parts_.replicas.cluster_time(parts_.runtime.clock()));
   if (!view.record.peer.empty()) out.site_peer = view.record.peer.front();
   out.site_problem = view.report.problem;
+  if (parts_.site != nullptr) out.unfenced_copies = parts_.site->unfenced_copies();
   out.remotes = remotes().each;
   return out;
 }

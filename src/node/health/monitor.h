@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "node/secrets/rotation.h"
 #include "remote/remotes.h"
 #include "router/router.h"
+#include "site/site.h"
 
 namespace drumlin::node::health {
 
@@ -40,7 +42,8 @@ class Monitor {
     const Completeness& completeness;
     const Rotation& rotation;
     const remote::Remotes& remotes;
-    const audit::Log* audit;  // may be null
+    const audit::Log* audit;                  // may be null
+    const std::unique_ptr<site::Site>& site;  // null until the node serves
   };
   explicit Monitor(const Parts& parts) : parts_(parts) {}
 

@@ -42,6 +42,16 @@ void site_not_fenced(const Facts& facts, Findings& out) {
                  "run `drumlin admin site detach`"});
 }
 
+void site_two_writers(const Facts& facts, Findings& out) {
+  for (const std::string& addresses : facts.unfenced_copies) {
+    out.push_back({"an older copy of a former primary runs at " + addresses +
+                       ", and cannot be fenced, because it has another root secret",
+                   "it takes writes that this cluster never gets, and may change the same remotes",
+                   "stop it at once. To get its writes, start it with this cluster's root secret, "
+                   "and run `drumlin admin site lost` there"});
+  }
+}
+
 void site_lagging(const Facts& facts, Findings& out) {
   if (facts.site.lag <= kUnusualLag) return;
   out.push_back({"the standby is more than " + format_duration_ms(to_ms(kUnusualLag)) + " behind" +
@@ -135,6 +145,7 @@ void site_changing_roles(const Facts& facts, Findings& out) {
 constexpr Rule kSiteRules[] = {
     {"site_writes_stopped", Severity::kCritical, site_writes_stopped},
     {"site_fenced", Severity::kCritical, site_fenced},
+    {"site_two_writers", Severity::kCritical, site_two_writers},
     {"site_not_fenced", Severity::kWarning, site_not_fenced},
     {"site_lagging", Severity::kWarning, site_lagging},
     {"site_stuck", Severity::kWarning, site_problem},

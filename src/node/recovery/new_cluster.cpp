@@ -10,6 +10,7 @@
 #include "membership/enrollment.h"
 #include "node/identity.h"
 #include "node/recovery/offline_drives.h"
+#include "placement/cluster_id.h"
 #include "placement/disks.h"
 #include "replica/chunks/copy_store.h"
 #include "salvage/quarantine.h"
@@ -92,7 +93,7 @@ void enroll_survivor(const Config& given, std::string_view random_id, wal::Super
   enrollment.registry.cluster_id = old.cluster_id;
   // A founder that starts alone is another cluster, so it leaves the others' directories usable.
   if (nodes.size() == 1 && old.nodes.size() > 1 && !enrollment.settings_id.empty())
-    std::ranges::copy(random_id, enrollment.registry.cluster_id.begin());
+    enrollment.registry.cluster_id = placement::descendant_cluster_id(random_id, old.cluster_id);
   block.cluster_id = enrollment.registry.cluster_id;
   enrollment.registry.last_id = std::max(old.last_id, enrollment.registry.last_id);
   enrollment.registry.factor = old.factor;

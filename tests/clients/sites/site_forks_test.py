@@ -99,6 +99,43 @@ class Writers(WithForks):
                 self.assertEqual(self.api(self.first, 200, "GET", "/v1/kv/keys/k")["value"], b"new")
                 self.assert_no_differences(self.first)
 
+    def test_a_copy_that_has_become_a_new_cluster_is_fenced(self) -> None:
+        self.start(nodes=(3, 1))
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.copy_directories(self.first)
+        old_id = self.api(self.first, 200, "GET", "/v1/status")["cluster"]
+        self.follow(self.second)
+        self.site(self.second, "promote")
+        self.first.cluster.stop()
+        del self.first.cluster.nodes[1:]
+        survivor = self.first.nodes[0]
+        shutil.rmtree(survivor.data)
+        shutil.move(survivor.data + ".old", survivor.data)
+        survivor.write_config()
+        self.succeeded(self.drumlin(self.first, "force-new-cluster", "--accept-loss"))
+        self.start_node(self.first)
+        self.assertNotEqual(self.api(self.first, 200, "GET", "/v1/status")["cluster"], old_id)
+        self.await_role(self.first, "fenced")
+
+    def test_a_copy_with_another_root_secret_is_reported(self) -> None:
+        self.start()
+        self.api(self.first, 201, "PUT", "/v1/kv/keys")
+        self.copy_directories(self.first)
+        self.follow(self.second)
+        self.site(self.second, "switch")
+        keys, copy = self.first.cluster.keys, self.first.nodes[0]
+        present, keys["secret_key"] = keys["secret_key"], "the-secret-of-last-year"
+        copy.write_config()
+        self.start_from_copies(self.first)
+        wait_for("the successor warns", lambda: "site_two_writers" in self.conditions(self.second))
+        self.assertEqual(self.status(self.first)["role"], "none")  # a cluster id must not be enough to stop a cluster
+        self.first.cluster.stop()
+        keys["secret_key"] = present
+        copy.write_config()
+        self.start_node(self.first)
+        self.await_role(self.first, "fenced")
+        wait_for("the warning ends", lambda: "site_two_writers" not in self.conditions(self.second))
+
     def test_an_older_directory_lists_its_writes_although_switches_have_raised_the_versions(self) -> None:
         for copied_when_paired in (False, True):
             with self.subTest(copied_when_paired=copied_when_paired):

@@ -225,6 +225,7 @@ std::vector<RuleCase> cases_of_sites() {
       {"site_writes_stopped", kReady,
        site(SiteRole::kPrimary, [](Site s) { s.record.max_lag = 1ms; })},
       {"site_fenced", kUnready, site(SiteRole::kFenced, [](Site) {})},
+      {"site_two_writers", kReady, [](WellNode& n) { n.facts.unfenced_copies = {"http://old"}; }},
       {"site_not_fenced", kReady,
        site(SiteRole::kAlone, [](Site s) { s.record.step = shard::SiteStep::kFencing; })},
       {"site_lagging", kReady, site(SiteRole::kStandby, [](Site s) { s.moment.local -= 60s; })},
