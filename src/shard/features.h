@@ -20,7 +20,7 @@
 namespace drumlin::shard {
 
 // What each level adds, as shown to operators.
-inline constexpr std::array<std::string_view, 32> kFeatures = {
+inline constexpr std::array<std::string_view, 33> kFeatures = {
     "the first release",
     "feature levels",
     "object tags",
@@ -53,6 +53,7 @@ inline constexpr std::array<std::string_view, 32> kFeatures = {
     "quick ranges of objects with many appends",
     "packs of small bodies",
     "tags of an authorised version, and receipts that outlast a restore",
+    "stricter checks of locks, lifecycle rules, quotas and consumers",
 };
 inline constexpr uint32_t kFirstRelease = 0;
 inline constexpr uint32_t kObjectTags = 2;
