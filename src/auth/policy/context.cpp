@@ -161,6 +161,19 @@ void PolicyContext::remove(PolicyKey key) {
   std::erase_if(entries_, [&](const Entry& entry) { return entry.name.key == key; });
 }
 
+PolicyContext PolicyContext::renewed(PolicyCaller caller, WallTime now) const {
+  PolicyContext out = *this;
+  PolicyContext outdated(caller_);
+  outdated.add_time(now);
+  for (const Entry& entry : outdated.entries_)
+    out.remove(entry.name.key);
+  PolicyContext present(std::move(caller));
+  present.add_time(now);
+  out.entries_.insert(out.entries_.end(), present.entries_.begin(), present.entries_.end());
+  out.caller_ = std::move(present.caller_);
+  return out;
+}
+
 void PolicyContext::add_time(WallTime now) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
   add(PolicyKey::kCurrentTime, iso_time(now));

@@ -141,6 +141,8 @@ class PolicyContext {
   void add_retention(WallTime until, WallTime now);
   // REQUIRES: `key` is not kSourceIp.
   void remove(PolicyKey key);
+  // The same request at a later time, for one that has no end. Its caller may have been renamed.
+  PolicyContext renewed(PolicyCaller caller, WallTime now) const;
 
   bool has(PolicyKey key) const {
     return values({key, {}}, [](std::string_view) { return false; });

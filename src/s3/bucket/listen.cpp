@@ -26,6 +26,7 @@ constexpr Duration kTemporary = 60s;
 constexpr int kMaxListenFailures = 30;  // steps that may fail in a row
 constexpr size_t kMaxListenedBuckets = 256;
 
+// REQUIRES: the caller's access has a context for policies.
 class Listener final : public BodyStream {
  public:
   Listener(Context& context, const Request& request, std::vector<std::string> events, Duration ping)
@@ -140,6 +141,9 @@ class Listener final : public BodyStream {
     auto now = authenticator_.confirm(access_.who, after(runtime_.clock(), timeout_));
     if (now.is(Code::kFailedPrecondition)) return {Code::kPermissionDenied, "the session expired"};
     DRUMLIN_ASSIGN(access_.who, std::move(now));
+    // A policy may depend on the date, or on the caller's name.
+    access_.in.context = std::make_shared<const auth::PolicyContext>(access_.in.context->renewed(
+        auth::policy_caller(access_.who, settings_.access_key), authenticator_.now()));
     return {};
   }
 

@@ -4,6 +4,7 @@ import base64
 import collections.abc
 import concurrent.futures
 import contextlib
+import datetime
 import http.client
 import json
 import signal
@@ -249,6 +250,31 @@ class ChangesOnThreeNodes(ChangesOnOneNode):
                 for key in range(7):
                     sizes = [each["size"] for each in changes if each["key"] == f"k{key}"]
                     self.assertEqual(sizes, list(range(key, 180, 7)))
+
+
+class ExpiringPermission(WithUsers):
+    def test_a_listener_gets_nothing_after_the_end_of_its_permission(self) -> None:
+        eventually(lambda: at_newest_level(self.world))
+
+        def allow_until(end: datetime.datetime) -> None:
+            self.alice.put_bucket_policy(Bucket=self.name, Policy=json.dumps({
+                "Version": "2012-10-17", "Statement": [{
+                    "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam:::user/bob"},
+                    "Action": "s3:ListenBucketNotification", "Resource": f"arn:aws:s3:::{self.name}",
+                    "Condition": {"DateLessThan": {"aws:CurrentTime": end.strftime("%Y-%m-%dT%H:%M:%SZ")}}}]}))
+
+        allow_until(datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1))
+        path = f"/{self.name}?events=s3%3AObjectCreated%3A%2A&ping=1"
+        key, secret = self.keys["bob"]
+        headers = self.world.signed("GET", path, key=key, secret=secret)
+        with self.world.open(urllib.request.Request(self.world.nodes[0].s3 + path, headers=headers)) as stream:
+            for _ in range(3):  # a second each, so that the end lies between the request and the write
+                stream.readline()
+            allow_until(datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=1))
+            self.alice.put_object(Bucket=self.name, Key="private")
+            with contextlib.suppress(http.client.IncompleteRead, ConnectionError):
+                for line in stream:
+                    self.assertEqual(json.loads(line), {"Records": []})
 
 
 class MinioListens(unittest.TestCase):
