@@ -235,6 +235,11 @@ Result<store::Changes> Feeds::begin_now(const shard::BucketRecord& bucket, Insta
 Result<store::Changes> Feeds::read(const shard::BucketRecord& record,
                                    const store::ReadChanges& request, Instant deadline) {
   DRUMLIN_ASSIGN(const shard::BucketRecord bucket, recorded(record, deadline));
+  return read_recorded(bucket, request, deadline);
+}
+
+Result<store::Changes> Feeds::read_recorded(const shard::BucketRecord& bucket,
+                                            const store::ReadChanges& request, Instant deadline) {
   if (!request.after) return begin_now(bucket, deadline);
   const bool fits = request.after->incarnation == bucket.incarnation &&
                     request.after->delivered.size() == bucket.partitions;

@@ -36,6 +36,9 @@ class Feeds {
   // Yields. kAborted: the record is outdated.
   Result<store::Changes> read(const shard::BucketRecord& bucket, const store::ReadChanges& request,
                               Instant deadline);
+  // As read(), but does not extend the recording. So it also works for a deleted bucket.
+  Result<store::Changes> read_recorded(const shard::BucketRecord& bucket,
+                                       const store::ReadChanges& request, Instant deadline);
   // The record of a bucket that is followed here, even if it was deleted lately.
   std::optional<shard::BucketRecord> followed(uint64_t incarnation) const;
   // The leader of the shard reports a new event.

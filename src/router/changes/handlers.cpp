@@ -33,7 +33,7 @@ Result<store::Changes> ChangeRequests::on(store::ReadChanges& request, const sto
   const auto last = feeds_.followed(request.after->incarnation);
   if (!last || last->name != request.bucket || !is_root_or_owner(*last, call)) return answer;
   DRUMLIN_TRY(access_.may_use_now(*last, {}, call));
-  auto rest = feeds_.read(*last, request, call.deadline);
+  auto rest = feeds_.read_recorded(*last, request, call.deadline);
   // The partitions refuse the old record once the name has been used again.
   if (rest.is(Code::kAborted)) return answer;
   return rest;

@@ -17,7 +17,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from support.api import at_newest_level, eventually
+from support.api import at_newest_level, call_api, eventually
 from support.program import run_drumlin
 from support.users import WithUsers
 from support.world import BINARY, World, run_javascript
@@ -250,6 +250,29 @@ class ChangesOnThreeNodes(ChangesOnOneNode):
                 for key in range(7):
                     sizes = [each["size"] for each in changes if each["key"] == f"k{key}"]
                     self.assertEqual(sizes, list(range(key, 180, 7)))
+
+
+class DeletedNamespace(unittest.TestCase):
+    def test_a_reader_that_has_followed_for_long_gets_the_last_changes(self) -> None:
+        world = self.enterContext(World(1, {"changes.keep_ms": "12000"}))
+        eventually(lambda: at_newest_level(world))
+
+        def ask(status: int, method: str, target: str) -> typing.Any:
+            got, answer = call_api(world, method, target)
+            self.assertEqual(got, status, answer)
+            return json.loads(answer or "{}")
+
+        ask(201, "PUT", "/v1/kv/old?partitions=1")
+        ask(204, "PUT", "/v1/kv/old/key")
+        changes = "/v1/changes?namespace=old&format=json"
+        cursor = ask(200, "GET", changes)["next"]
+        # The recording must be extended after a quarter of changes.keep_ms.
+        cursor = ask(200, "GET", f"{changes}&wait=4&after={cursor}")["next"]
+        ask(204, "DELETE", "/v1/kv/old/key")
+        last = ask(200, "GET", f"{changes}&wait=30&after={cursor}")["changes"]
+        self.assertEqual([each["change"] for each in last], ["deleted"])
+        ask(204, "DELETE", "/v1/kv/old")
+        self.assertEqual(ask(200, "GET", f"{changes}&after={cursor}")["changes"], last)
 
 
 class ExpiringPermission(WithUsers):
