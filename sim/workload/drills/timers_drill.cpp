@@ -39,6 +39,7 @@ class TimersDrill {
     // These two go by the cluster's time.
     if (client_.plan.has(FaultKind::kClock)) return;
     check_kept_changes();
+    check_last_changes();
     check_webhook_retries();
   }
 
@@ -147,6 +148,25 @@ class TimersDrill {
     client_.require(missed && now() - written >= kept_,
                     fmt::format("changes.keep_ms is {}, but after {} a change is {}", to_ms(kept_),
                                 to_ms(now() - written), missed ? "gone" : "still kept"));
+  }
+
+  // The node has followed the namespace for longer than its first record of it lasts.
+  void check_last_changes() {
+    const uint64_t terms = sum_of_terms();
+    const Instant began = now();
+    const std::string target = "/v1/changes?namespace=timers&wait=1&after=" +
+                               std::string(changes_after("").at("next").as_string());
+    const auto shows_delete = [&] {
+      const S3Answer& answer = client_.api(node_, "GET", target);
+      return answer.ok() && has_text(answer.body, "deleted");
+    };
+    if (!client_.api(node_, "DELETE", "/v1/kv/timers/key").ok() || !shows_delete() ||
+        !client_.api(node_, "DELETE", "/v1/kv/timers").ok()) {
+      return;
+    }
+    const bool is_lost = !shows_delete() && client_.last.status == 404;
+    client_.require(!is_lost || terms != sum_of_terms() || now() - began >= kept_ / 2,
+                    "a reader does not get the last change of a deleted namespace");
   }
 
   void check_webhook_retries() {
