@@ -12,7 +12,7 @@ ANSWER(Change, "",
   OPTIONAL(std::string, bucket)
   OPTIONAL(std::string, namespace_)
   MEMBER(std::string, key)
-  MEMBER(uint64_t, version, "Grows with each change of the key.")
+  MEMBER(uint64_t, version, "Grows with the key's changes; those of a batch may share it.")
   MEMBER(WallTime, time)
   MEMBER(std::string, by, "The user.")
   MEMBER(std::string, means, "request, copy, form, upload, lifecycle, expiry or replication.")
