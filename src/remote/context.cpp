@@ -14,7 +14,8 @@ store::Call Context::call(Duration wait) const {
 bool Context::may_send_to(const Entry& remote) const {
   const router::SiteGate& gate = router.site();
   const bool is_webhook = remote.version == 0;
-  return gate.takes_writes() && (is_webhook || remote.record.owner == gate.known().record.owner);
+  return gate.takes_writes() && !remote.record.paused &&
+         (is_webhook || remote.record.owner == gate.known().record.owner);
 }
 
 // Work goes on after this node has handed its shard over, and may outlast the replica.

@@ -36,8 +36,8 @@ struct Context {
   Instant deadline() const { return after(runtime.clock(), kLocalTime); }
   // As root, with an action that no policy can deny.
   store::Call call(Duration wait = {}) const;
-  // Whether this cluster may send events and copies to the remote: it takes writes, and has not
-  // forked since the remote was last resumed.
+  // Whether this cluster may send events and copies to the remote: that is not paused, and the
+  // cluster takes writes, and has not forked since the remote was last resumed.
   bool may_send_to(const Entry& remote) const;
   std::vector<uint32_t> led_shards() const;
   // The feature level of the shard, or a higher one: at worst the shard refuses a command, and its

@@ -143,7 +143,7 @@ Status DeliveryLoop::discover() {
 
 void DeliveryLoop::start(const Route& route) {
   const EntryPtr to = c_.directory.receiver_of(route.second);
-  if (!to || to->record.paused || !c_.may_send_to(*to) || !served_.insert(route).second) return;
+  if (!to || !c_.may_send_to(*to) || !served_.insert(route).second) return;
   resting_.erase(route);
   c_.runtime.spawn("deliveries", [this, route, to] {
     serve(route, to);

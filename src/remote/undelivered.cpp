@@ -5,6 +5,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "router/site_gate.h"
 #include "shard/buckets/namespaces.h"
 #include "store/undelivered.h"
 
@@ -28,9 +29,23 @@ Status resend(Context& c, const schema::UndeliveredMessage& entry) {
     return {Code::kRefused,
             "this node has no such webhook in notifications.webhooks, and there is no such broker"};
   }
+  if (!c.may_send_to(*to)) {
+    return {Code::kRefused,
+            c.router.site().takes_writes()
+                ? "the remote is paused: run `drumlin admin remote resume " + entry.webhook + "`"
+                : "this site takes no writes now: see `drumlin admin site status`"};
+  }
   const notify::Message message{entry.id, entry.bucket + "/" + entry.key,
                                 boost::json::serialize(*entry.message)};
   return to->publisher->publish({&message, 1}).failure;
+}
+
+// A message must not leave a site that cannot delete it afterwards, and another node may have
+// paused its remote just now.
+Status prepare_resending(Context& c) {
+  const store::Call call = c.call();
+  DRUMLIN_TRY(router::SiteGate::Passage(c.router.site(), router::SiteUse::kWrite, call).begin());
+  return c.directory.refresh();
 }
 
 }  // namespace
@@ -64,6 +79,7 @@ Status set_aside(Context& c, const RefusedMessage& refused) {
 Result<schema::UndeliveredPage> handle_undelivered(Context& c, Remotes::Task task,
                                                    const std::string& bucket,
                                                    const std::string& after) {
+  if (task == Remotes::Task::kResend) DRUMLIN_TRY(prepare_resending(c));
   const Instant end = c.runtime.clock().now() + store::kUndeliveredPageTime;
   const std::string prefix = bucket.empty() ? bucket : bucket + "/";
   auto page =

@@ -3,12 +3,13 @@
 import http.client
 import http.server
 import shutil
+import socketserver
 import threading
 import typing
 import unittest
 import urllib.parse
 
-from support.api import Json
+from support.api import Json, at_newest_level, eventually
 from support.remotes import keys_in, read, versioned_bucket, wait_for
 from support.site_forks import REPLICATION, WithForks, erase_all
 from support.webhooks import Receiver
@@ -21,6 +22,53 @@ class WithServer(WithForks):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
         return f"http://127.0.0.1:{server.server_port}"
+
+
+class SmallBroker(socketserver.StreamRequestHandler):
+    """A NATS server that takes no message, because each is too large for it."""
+
+    def handle(self) -> None:
+        self.wfile.write(b'INFO {"headers":true,"max_payload":100}\r\n')
+        for line in self.rfile:
+            if line.startswith(b"PING"):
+                self.wfile.write(b"PONG\r\n")
+
+
+class Resending(WithServer):
+    def set_aside(self, receiver: str) -> None:
+        s3 = self.first.s3()
+        s3.create_bucket(Bucket="data")
+        s3.put_bucket_notification_configuration(Bucket="data", NotificationConfiguration={
+            "QueueConfigurations": [{"QueueArn": f"arn:aws:sqs:::{receiver}", "Events": ["s3:ObjectCreated:*"]}]})
+        s3.put_object(Bucket="data", Key="refused")
+        wait_for("the message is set aside", lambda: self.api(self.first, 200, "GET", "/v1/undelivered")["messages"])
+        self.follow(self.second)
+        self.catch_up(self.second)
+
+    def test_a_standby_resends_nothing(self) -> None:
+        self.addCleanup(Receiver.statuses.clear)
+        Receiver.statuses["refused", 0] = 400
+        self.start(settings={"notifications.webhooks": f"a {self.serve(Receiver)}", "notifications.attempts": "1"})
+        self.set_aside("a")
+        Receiver.statuses.clear()
+        Receiver.posts.clear()
+        self.api(self.second, 403, "POST", "/v1/undelivered")
+        self.assertEqual(len(Receiver.posts), 0)
+
+    def test_a_fork_resends_nothing_to_a_paused_remote(self) -> None:
+        broker = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), SmallBroker))
+        broker.daemon_threads = True
+        threading.Thread(target=broker.serve_forever, daemon=True).start()
+        self.addCleanup(broker.shutdown)
+        self.start(settings={"notifications.attempts": "1"})
+        eventually(lambda: at_newest_level(self.first))
+        self.admin(self.first, "remote", "add", "events", f"nats://127.0.0.1:{broker.server_address[1]}",
+                   "--subject", "s", "--plain")
+        self.set_aside("events")
+        self.site(self.second, "detach")
+        self.assertIn("paused", self.succeeded(self.drumlin(self.second, "admin", "remote", "list")))
+        message, = self.api(self.second, 200, "POST", "/v1/undelivered")["messages"]
+        self.assertIn("the remote is paused", message["error"])
 
 
 class Events(WithServer):
