@@ -82,6 +82,17 @@ Status begin_attempt(Context& c, uint64_t incarnation, const LeaseTerms& terms,
   return {};
 }
 
+// A receipt names its group only by the id, and a standby or a restarted shard declares all groups
+// of a bucket with one epoch. No epoch has the highest bit.
+void make_id_unique(const Context& c, const ConsumerList& list, Consumer& consumer) {
+  if (c.state.level < kUniqueGroupIds || !consumer.name.starts_with(kGroupConsumer)) return;
+  const auto is_twin = [&](const Consumer& other) {
+    return other.id == consumer.id && other.name != consumer.name &&
+           other.name.starts_with(kGroupConsumer);
+  };
+  if (std::ranges::any_of(list.each, is_twin)) consumer.id = (uint64_t{1} << 63U) | c.version();
+}
+
 bool is_late(const Consumer& consumer, const AckFeed& ack) {
   if (ack.lease == 0 || ack.lease == consumer.lease) return false;
   return ack.through.serial > consumer.acked.serial || consumer.attempts.has_lost(ack.lease);
@@ -137,6 +148,7 @@ Result<Reply> apply(Context& c, const LeaseFeed& lease) {
   consumer->lease = c.version();
   consumer->turn = c.index();
   consumer->leased_until = c.state.time.instant + std::chrono::milliseconds(lease.ms);
+  make_id_unique(c, list, *consumer);
   c.write(c.keys.consumers(lease.incarnation), list);
   return reply_of(Code::kOk, Detail::kNone, c.version());
 }

@@ -130,7 +130,9 @@ struct Scan {
 // Stored.
 struct Consumer {
   std::string name;
-  uint64_t id = 0;  // the epoch that declared it: a name can be used again
+  // The epoch that declared it: a name can be used again. If two groups have the same, LeaseFeed
+  // gives its group another.
+  uint64_t id = 0;
   FeedCursor acked;
   uint64_t lease = 0;       // version of the latest LeaseFeed; 0 after its AckFeed
   WallTime leased_until{};  // by LogTime::instant

@@ -88,6 +88,19 @@ TEST_F(ConsumersTest, ALateAcknowledgementCountsButLeavesTheNextLease) {
   EXPECT_EQ(ack("g", {1, 2}), Code::kInvalidArgument);
 }
 
+TEST_F(ConsumersTest, GroupsOfOneEpochRefuseTheReceiptsOfEachOther) {
+  declare({"group:g", "group:h"});
+  write("k");
+  const uint64_t leased = r.run(LeaseFeed{kIncarnation, "group:g", 1000}, {}, now).version;
+  const ReadConsumersReply pulled = read("group:g");
+  AckFeed receipt{"b",    kIncarnation,  "group:h", pulled.consumers.at(0).consumer.id,
+                  leased, pulled.through};
+  EXPECT_EQ(r.run(receipt, {}, now).code, Code::kNotFound);
+  EXPECT_EQ(read("group:h").items.size(), 1u);
+  receipt.consumer = "group:g";
+  EXPECT_EQ(r.run(receipt, {}, now).code, Code::kOk);
+}
+
 TEST_F(ConsumersTest, ALeaseCanEndWhileLogTimeStandsStill) {
   declare({"g"});
   const LeaseFeed next{kIncarnation, "g", 1000, lease().version};
