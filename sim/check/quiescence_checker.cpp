@@ -67,7 +67,7 @@ bool is_never_taken(const observe::Labels& labels) {
   const auto consumer = labels.find("consumer");
   return consumer != labels.end() &&
          (consumer->second.starts_with(shard::kBackupConsumer) ||
-          consumer->second == std::string(shard::kGroupConsumer).append(kIdleConsumer));
+          consumer->second.starts_with(std::string(shard::kGroupConsumer).append(kIdleConsumer)));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@
 
 namespace drumlin::sim {
 
-// A consumer group of this name leaves changes unacknowledged.
+// A consumer group whose name begins with this leaves changes unacknowledged.
 inline constexpr std::string_view kIdleConsumer = "idle";
 
 class QuiescenceChecker {

@@ -176,6 +176,7 @@ class Changes {
       ask("POST", group + "/ack" + bucket + "&receipt=" + receipt->as_string().c_str());
     } else {
       ask("PUT", group + bucket);
+      ask("PUT", group + "-twin" + bucket);  // often in the same cut
     }
   }
 
@@ -284,6 +285,22 @@ void check_some_object(SiteClient& client, uint32_t site, Verdict& verdict) {
   verdict.evaluated("content");
   if (etag != '"' + hex(md5(answer.body)) + '"')
     verdict.safety("content", fmt::format("{} at site {} does not match its ETag", object, site));
+}
+
+void check_foreign_receipt(SiteClient& client, uint32_t site, Verdict& verdict) {
+  const std::string group = fmt::format("/v1/consumers/{}", kIdleConsumer);
+  const std::string bucket = fmt::format("?bucket=churn{}", client.rng.below(kChurnBuckets));
+  const SiteClient::Answer pulled =
+      client.ask(site, "POST", group + "-twin/pull" + bucket + "&format=json&lease=1");
+  if (!pulled.ok()) return;
+  boost::system::error_code incomplete;
+  const boost::json::value page = boost::json::parse(pulled.body, incomplete);
+  // A receipt without changes may name no partition, and so no group.
+  if (incomplete || page.at("changes").as_array().empty()) return;
+  const std::string receipt(page.at("receipt").as_string());
+  verdict.evaluated("consumer");
+  if (client.ask(site, "POST", group + "/ack" + bucket + "&receipt=" + receipt).ok())
+    verdict.safety("consumer", "a group accepted the receipt of another group");
 }
 
 void stop_changes(SiteClient& client, uint32_t site) {

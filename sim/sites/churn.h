@@ -14,6 +14,8 @@ namespace drumlin::sim {
 void change_something(SiteClient& client, uint32_t site, bool may_change_users);
 // Reads a random object, whose content must match its ETag.
 void check_some_object(SiteClient& client, uint32_t site, Verdict& verdict);
+// Sends one group the receipt of another. REQUIRES: no shard is held below the newest level.
+void check_foreign_receipt(SiteClient& client, uint32_t site, Verdict& verdict);
 // Ends what would go on changing the site, or keep its parts: lifecycle rules and uploads.
 void stop_changes(SiteClient& client, uint32_t site);
 // One line for each request.

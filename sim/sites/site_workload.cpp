@@ -90,6 +90,9 @@ void SiteWorkload::start_clients() {
   // A round has a model of all users.
   add_client("churn", 150ms, [this](SiteClient& client) {
     change_something(client, roles_.primary, /*may_change_users=*/!has_rounds(pair_.plan()));
+    const bool has_newest_level = pair_.plan().old_nodes == 0 && pair_.plan().older_levels == 0;
+    if (has_newest_level && client.rng.chance(1, 10))
+      check_foreign_receipt(client, roles_.primary, pair_.verdict());
   });
   if (pair_.sites() == 1 || has_rounds(pair_.plan())) return;
   add_client("revoker", 300ms, std::bind_front(&RightsClients::revoke_a_key, &rights_));
