@@ -354,6 +354,7 @@ class Reconciler {
     });
     DRUMLIN_ASSIGN(const auto consumers,
                    shard::read_consumers(rows_.view(), keys_, row.incarnation));
+    row.capture.count = std::max(row.capture.count, consumers.dropped);
     for (const shard::Consumer& consumer : consumers.each)
       row.capture.count = std::max(row.capture.count, consumer.acked.serial);
     if (row.capture.consumed) ++row.capture.count;

@@ -244,7 +244,7 @@ Result<store::Delivery> Consumers::take(const shard::BucketRecord& bucket,
   if (outdated) {
     // Returns the lease, which would otherwise be unused until it expires.
     shard::AckFeed nothing{bucket.name, bucket.incarnation, request.consumer,
-                           consumer.id, leased.version,     consumer.acked};
+                           consumer.id, leased.version,     {}};
     nothing.unused = share.terms && !sets_aside;
     DRUMLIN_TRY(shards_.write(shard, command_of(nothing), deadline).status());
     return Status(Code::kAborted, "the bucket has changed");

@@ -111,7 +111,7 @@ void advance_cursor(Consumer& consumer, const FeedCursor& through) {
 Status declare_consumers(Context& c, BucketRow& row, const std::vector<std::string>& names) {
   if (names.empty() && !row.capture.consumed) return {};
   DRUMLIN_ASSIGN(ConsumerList before, read_consumers(c.rows, c.keys, row.incarnation));
-  ConsumerList list;
+  ConsumerList list{{}, before.dropped};
   for (const std::string& name : names) {
     const Consumer* const known = find_named(before.each, name);
     const FeedCursor now{c.index(), row.capture.count, c.state.era.base};
@@ -213,8 +213,10 @@ Result<Reply> apply(Context& c, const AckFeed& ack) {
     consumer->error = ack.error;
     if (!ack.error.empty()) ++consumer->failures;
     if (ack.unused) consumer->attempts.uncount();
+    // Its worker was told of the gap. A lease that is only returned has no cursor.
+    if (ack.through.index != 0 && !ack.unused) consumer->inherited_gap = 0;
     // Wakes the workers that wait for this partition.
-    c.applied.has_events = consumer->acked.serial < row->capture.count;
+    c.applied.has_events = consumer->lag_at(row->capture.count) > 0;
   }
   DRUMLIN_CHECK_GE(consumer->acked.serial, acked);
   DRUMLIN_CHECK_LE(consumer->acked.serial, std::max(acked, row->capture.count));

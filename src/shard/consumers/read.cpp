@@ -54,7 +54,7 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
   DRUMLIN_ASSIGN(const ConsumerList list, read_consumers(from.view, from.keys, read.incarnation));
   for (const Consumer& consumer : list.each) {
     if (!read.consumer.empty() && consumer.name != read.consumer) continue;
-    ReadConsumersReply::Progress progress{consumer, row.capture.count - consumer.acked.serial};
+    ReadConsumersReply::Progress progress{consumer, consumer.lag_at(row.capture.count)};
     const Duration leased = consumer.leased_until - from.state.time.instant;
     if (leased > Duration(0)) {
       progress.free_at = from.state.time.date + leased;
@@ -71,6 +71,7 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
                                              : row.capture.count;
       DRUMLIN_TRY(
           read_events(from, row, consumer, after, last, std::min(read.limit, kMaxEvents), reply));
+      if (!read.after) reply.missed += consumer.inherited_gap;
     }
     reply.consumers.push_back(std::move(progress));
   }
@@ -86,10 +87,11 @@ Result<std::string> answer(const Source& from, const ListBacklogs& list) {
   for (size_t seen = 1; cursor->valid() && page.next.empty(); cursor->next(), ++seen) {
     const std::string_view bucket = cursor->key().substr(rows.size());
     DRUMLIN_ASSIGN(const BucketRow row, decode_value<BucketRow>(cursor->value(), "bucket row"));
-    if (row.capture.consumed && row.capture.count > 0) {
+    const bool may_inherit_gaps = from.state.site.revision != 0;
+    if (row.capture.consumed && (row.capture.count > 0 || may_inherit_gaps)) {
       DRUMLIN_ASSIGN(const ConsumerList all, read_consumers(from.view, from.keys, row.incarnation));
       for (const Consumer& consumer : all.each) {
-        if (consumer.acked.serial == row.capture.count) continue;
+        if (consumer.lag_at(row.capture.count) == 0) continue;
         page.consumers.emplace_back(bucket, consumer.name);
         bytes += bucket.size() + consumer.name.size();
       }

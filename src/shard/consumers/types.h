@@ -142,7 +142,13 @@ struct Consumer {
   uint64_t saved = 0;       // a backup has the bodies up to this ObjectRecord::version
   Attempts attempts = {};   // of a group
   Scan scan = {};
+  // Events that it has missed at the other site, and that the serial numbers here do not show.
+  uint64_t inherited_gap = 0;
 
+  // The events up to the serial number `last` that it has not acknowledged, with the inherited gap.
+  uint64_t lag_at(uint64_t last) const {
+    return last - std::min(last, acked.serial) + inherited_gap;
+  }
   bool needs(const Event& event) const {
     return event.serial > acked.serial ||
            std::ranges::any_of(scan.rechecks, [&](const Recheck& each) {
@@ -153,11 +159,16 @@ struct Consumer {
     a(name, id, acked, lease, leased_until, turn, failures, error, saved);
     a.added(1, attempts, kKeyPrimitives);
     a.added(2, scan, kRemotes);
+    a.added(3, inherited_gap, kGapsAtBothSites);
   }
 };
 struct ConsumerList {
   std::vector<Consumer> each;
-  void fields(auto& a) { a(each); }
+  uint64_t dropped = 0;  // serial of the last event that was removed although a consumer needed it
+  void fields(auto& a) {
+    a(each);
+    a.added(1, dropped, kGapsAtBothSites);
+  }
 };
 
 // What a partition needs to count the attempts of a group.

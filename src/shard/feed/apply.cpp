@@ -161,7 +161,8 @@ Result<Reply> apply(Context& c, const TrimFeed& trim) {
     DRUMLIN_ASSIGN(const std::string name, BucketNames(c.rows, c.keys).of(trim.incarnation));
     if (!name.empty()) return reply_of(Code::kOk, Detail::kNone, c.index());
   }
-  DRUMLIN_ASSIGN(const ConsumerList consumers, read_consumers(c.rows, c.keys, trim.incarnation));
+  DRUMLIN_ASSIGN(ConsumerList consumers, read_consumers(c.rows, c.keys, trim.incarnation));
+  const uint64_t dropped_before = consumers.dropped;
   const std::string rows = c.keys.events(trim.incarnation);
   const uint64_t since = current ? row->feed.since : 0;
   std::vector<std::pair<std::string, std::string>> old;
@@ -180,6 +181,9 @@ Result<Reply> apply(Context& c, const TrimFeed& trim) {
       // An event of before a pause in recording must not hide that pause. Level 7 did so, and all
       // replicas of a shard must agree.
       if (index > row->feed.since || c.state.level < kCapture) row->feed.since = index;
+      const auto needs_it = [&](const Consumer& each) { return each.needs(event); };
+      if (c.state.level >= kGapsAtBothSites && std::ranges::any_of(consumers.each, needs_it))
+        consumers.dropped = event.serial;
     }
     old.emplace_back(cursor->key(), cursor->value());
   }
@@ -190,6 +194,7 @@ Result<Reply> apply(Context& c, const TrimFeed& trim) {
   for (const auto& [key, value] : old)
     c.rows.remove(key, value);
   if (current && !old.empty()) c.write_bucket_row(trim.bucket, *row);
+  if (consumers.dropped != dropped_before) c.write(c.keys.consumers(trim.incarnation), consumers);
   reply.version = c.index();
   return reply;
 }

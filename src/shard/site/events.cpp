@@ -68,6 +68,9 @@ Result<std::optional<SiteItem>> acks_item(const kv::View& view, const Keys& keys
     acks.each.emplace_back(consumer.name, next.time);
     if (state.level >= kEventOrigins)
       acks.origins.push_back(next.origin.early ? 0 : next.origin.version);
+    // ConsumerList::dropped lacks what was removed below its feature level.
+    if (state.level >= kGapsAtBothSites)
+      acks.gaps.push_back(consumer.lag_at(next.serial != 0 ? next.serial - 1 : consumers.dropped));
     for (const Recheck& each : consumer.scan.rechecks) {
       if (!each.sent.empty())
         acks.rechecks.emplace_back(consumer.name, Recheck{each.due, each.sent});

@@ -175,10 +175,14 @@ class FeedRecorder {
     DRUMLIN_ASSIGN(const ConsumerList before,
                    read_consumers(c_.rows.below(), c_.keys, incarnation));
     const auto is_same = [](const Consumer& one, const Consumer& other) {
-      return one.acked == other.acked && std::ranges::equal(one.scan.rechecks, other.scan.rechecks,
-                                                            {}, &Recheck::sent, &Recheck::sent);
+      return one.acked == other.acked && one.inherited_gap == other.inherited_gap &&
+             std::ranges::equal(one.scan.rechecks, other.scan.rechecks, {}, &Recheck::sent,
+                                &Recheck::sent);
     };
-    if (std::ranges::equal(now.each, before.each, is_same)) return {};
+    // A running comparison may not have sent the dropped events yet. A site that takes no writes
+    // must not add to its last cut.
+    const bool has_new_gap = now.dropped != before.dropped && takes_writes(c_.state.site.role);
+    if (!has_new_gap && std::ranges::equal(now.each, before.each, is_same)) return {};
     DRUMLIN_ASSIGN(auto item, acks_item(c_.rows, c_.keys, c_.state, incarnation, now));
     if (item) row_.items.push_back(std::move(*item));
     return {};

@@ -102,10 +102,13 @@ struct AcksItem {
   std::vector<uint64_t> origins = {};
   // Scan::rechecks with their consumers, but without ranges, which name entries of one site.
   std::vector<std::pair<std::string, Recheck>> rechecks = {};
+  // For each of them, how many of those events it has missed and not been told of. Empty: none.
+  std::vector<uint64_t> gaps = {};
   void fields(auto& a) {
     a(each);
     a.added(1, origins);
     a.added(2, rechecks);
+    a.added(3, gaps);
   }
 };
 

@@ -92,6 +92,14 @@ Status skip_own_events(Context& c) {
   return {};
 }
 
+// Keeps the part of the primary's gap that the events which this site has dropped do not show.
+void inherit_gap(uint64_t of_primary, uint64_t last_dropped, Consumer& consumer) {
+  const uint64_t own = last_dropped - std::min(last_dropped, consumer.acked.serial);
+  consumer.inherited_gap = of_primary - std::min(of_primary, own);
+  // The receipt of a lease from this site's time as the primary must not end the gap.
+  if (consumer.inherited_gap != 0) consumer.lease = 0;
+}
+
 class Publisher {
  public:
   Publisher(Context& c, bool quiet) : c_(c), quiet_(quiet), names_(c.rows, c.keys) {}
@@ -290,6 +298,8 @@ class Publisher {
                                                         : event.time < acks.each[i].second;
       };
       DRUMLIN_TRY(acknowledge(incarnation, is_acknowledged, *consumer));
+      if (c_.state.level >= kGapsAtBothSites)
+        inherit_gap(i < acks.gaps.size() ? acks.gaps[i] : 0, list.dropped, *consumer);
       consumer->scan.rechecks.clear();
       for (const auto& [name, recheck] : acks.rechecks) {
         if (has_origins && name == consumer->name) consumer->scan.rechecks.push_back(recheck);

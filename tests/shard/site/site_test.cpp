@@ -320,6 +320,35 @@ TEST_F(TwoSites, AComparisonLeavesExactlyTheEventsThatThePrimaryAwaits) {
   EXPECT_EQ(awaited_events(standby_), awaited_events(primary_));
 }
 
+TEST_F(TwoSites, AComparisonBringsTheGapOfAConsumer) {
+  record_three_events();
+  primary_.run(TrimFeed{"b", kIncarnation, {}, 1, /*consumer_bytes=*/1});
+  primary_.run(put("kept", "", kIncarnation, 2));
+  ASSERT_EQ(awaited(primary_).missed, 2U);
+  fail_back();
+  standby_.run(SetSite{kRevision + 3, SiteRole::kAlone, kFirstEpoch + 1, 2});
+  const auto end_a_lease = [&](FeedCursor through) {
+    const uint64_t lease = standby_.run(LeaseFeed{kIncarnation, "g", 1000}).version;
+    const uint64_t id = awaited(standby_).consumers.at(0).consumer.id;
+    EXPECT_EQ(standby_.run(AckFeed{"b", kIncarnation, "g", id, lease, through}).code, Code::kOk);
+  };
+  end_a_lease({});
+  EXPECT_EQ(awaited(standby_).missed, 2U) << "a release keeps it";
+  EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 3U);
+  end_a_lease(awaited(standby_).through);
+  EXPECT_EQ(awaited(standby_).missed, 0U);
+  EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 0U);
+}
+
+TEST_F(TwoSites, TheFeedBringsTheGapOfAConsumer) {
+  record_three_events();
+  primary_.run(TrimFeed{"b", kIncarnation, {}, 1, /*consumer_bytes=*/1});
+  stage(end_of_log());
+  publish();
+  EXPECT_EQ(awaited(standby_).missed, 2U);
+  EXPECT_EQ(awaited(standby_).consumers.at(0).lag, 2U);
+}
+
 TEST_F(TwoSites, ABucketThatAFailBackRevivesHasNoEventsOfItsEarlierLife) {
   record_three_events();
   standby_.run(SetSite{kRevision + 1, SiteRole::kAlone, kFirstEpoch, 1});
