@@ -1,6 +1,7 @@
 #include "feed/merge.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <string_view>
 
@@ -186,6 +187,25 @@ Merged merge(std::span<const PartitionChanges> partitions, std::span<const uint3
   DRUMLIN_CHECK_EQ(partitions.size(), position.delivered.size());
   DRUMLIN_CHECK_EQ(partitions.size(), shards.size());
   return Merger(partitions, shards, position).run(limit, max_object_bytes, divide);
+}
+
+std::map<uint32_t, std::set<uint64_t>> unseen_prepares(std::span<const PartitionChanges> partitions,
+                                                       std::span<const uint32_t> shards,
+                                                       WallTime now, Duration recent) {
+  std::map<uint32_t, std::set<uint64_t>> out;
+  for (const PartitionChanges& fetched : partitions) {
+    for (const Change& change : fetched.changes) {
+      const shard::Event& event = *change.event;
+      if (event.prepared.empty() || std::chrono::abs(now - event.time) < recent) continue;
+      for (const shard::PreparedAt& promise : event.prepared) {
+        const auto i =
+            static_cast<uint32_t>(std::ranges::find(shards, promise.shard) - shards.begin());
+        if (i < shards.size() && !partitions[i].more && promise.index > partitions[i].through)
+          out[i].insert(promise.index);
+      }
+    }
+  }
+  return out;
 }
 
 }  // namespace drumlin::feed

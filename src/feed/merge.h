@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <span>
 #include <vector>
@@ -31,5 +32,12 @@ struct Merged {
 // `divide`. Takes fewer than `limit` once their objects have `max_object_bytes` together.
 Merged merge(std::span<const PartitionChanges> partitions, std::span<const uint32_t> shards,
              size_t limit, bool divide, Position& position, uint64_t max_object_bytes = UINT64_MAX);
+
+// By partition: the entries beyond its last one that the changes of others name as a Prepare.
+// Either that partition was read too early, or its shard has lost them. Leaves out the changes that
+// are dated within `recent` of `now`.
+std::map<uint32_t, std::set<uint64_t>> unseen_prepares(std::span<const PartitionChanges> partitions,
+                                                       std::span<const uint32_t> shards,
+                                                       WallTime now, Duration recent);
 
 }  // namespace drumlin::feed

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -26,10 +27,12 @@ struct PartitionChanges {
   uint64_t open = 0;      // as ReadFeedReply::open
   bool more = false;      // later changes can be read at once
   shard::Eras eras = {};  // from the reader's position on
+  // Entries that have prepared a transaction, and that the shard has lost since.
+  std::set<uint64_t> lost = {};
 
   // Whether the transaction that this entry has prepared had ended at `through`.
   bool has_ended(uint64_t prepared) const {
-    return prepared <= through && (open == 0 || prepared < open);
+    return prepared <= through ? open == 0 || prepared < open : lost.contains(prepared);
   }
   // Appends the changes after `through`.
   void append(PartitionChanges later);

@@ -147,6 +147,23 @@ struct ModelReader {
   size_t max_ahead = 0;
 };
 
+TEST(Merge, DoesNotWaitForAPrepareThatIsLost) {
+  shard::Event event;
+  event.key = "key";
+  event.transaction = "t";
+  event.prepared = {{kShardOf[0], 4}, {kShardOf[1], 9}};
+  std::vector<PartitionChanges> fetched(kShardOf.size(), PartitionChanges{{}, 5});
+  fetched[0].changes.push_back({5, std::make_shared<const shard::Event>(event)});
+  Position position{1, {3, 3, 3}};
+  EXPECT_TRUE(merge(fetched, kShardOf, 10, false, position).changes.empty());
+
+  EXPECT_TRUE(unseen_prepares(fetched, kShardOf, event.time + 1s, 2s).empty());
+  const auto unseen = unseen_prepares(fetched, kShardOf, event.time + 3s, 2s);
+  ASSERT_EQ(unseen.size(), 1U);
+  fetched[1].lost = unseen.at(1);
+  EXPECT_EQ(merge(fetched, kShardOf, 10, false, position).changes.size(), 1U);
+}
+
 TEST(Merge, KeepsTransactionsTogetherAndKeysInOrder) {
   size_t max_ahead = 0;
   size_t divided_by_the_impatient = 0;

@@ -37,6 +37,9 @@ constexpr size_t kPartitionsAtOnce = 16;
 constexpr size_t kMinFurther = 16;
 constexpr int kMaxRoundsFurther = 20;
 constexpr size_t kMaxHeld = 20'000;
+// A tail that lacks the Prepare of a younger transaction is only behind.
+constexpr Duration kRecentTransaction = 2s;
+constexpr Duration kForLastEntry = 1s;  // for asking shards how far their logs reach
 
 }  // namespace
 
@@ -79,7 +82,7 @@ struct Feeds::Reading {
   const Instant deadline;
   store::Changes out;
   std::vector<feed::PartitionChanges> fetched;  // by partition
-  bool asked = false;  // the partitions were read, as the tail lacked changes
+  bool asked = false;                           // partitions were read, as the tail did not suffice
 };
 
 Feeds::Feeds(Runtime& runtime, NodeId self, ShardClient& shards, replica::LocalReplicas& local,
@@ -302,6 +305,7 @@ Status Feeds::next_changes(Reading& reading) {
     if (round == 0 && !feed::matches_history(reading.out.position, reading.fetched))
       reading.out.gap = true;
     if (reading.out.gap) break;
+    find_lost_prepares(reading);
     size_t held = 0;
     for (const feed::PartitionChanges& fetched : reading.fetched)
       held += fetched.changes.size();
@@ -324,6 +328,24 @@ Status Feeds::next_changes(Reading& reading) {
     limit = std::clamp<size_t>(2 * limit, kMinFurther, shard::kMaxEvents);
   }
   return {};
+}
+
+// A shard that has continued without some entries may never reach the index of a Prepare among
+// them, and the transaction's changes in other partitions would wait for it. A Prepare is applied
+// before any participant finishes, so a linearizable read that follows those changes must cover it.
+void Feeds::find_lost_prepares(Reading& reading) {
+  const auto unseen =
+      feed::unseen_prepares(reading.fetched, reading.tail->shards,
+                            local_.cluster_time(runtime_.clock()), kRecentTransaction);
+  const Instant soon = std::min(reading.deadline, after(runtime_.clock(), kForLastEntry));
+  for (const auto& [partition, indexes] : unseen) {
+    if (reading.tail->unanswered.contains(partition)) continue;
+    const auto reply = ask(reading.tail->shards[partition],
+                           {reading.bucket.name, reading.bucket.incarnation, 0, 0, {}, 0}, soon);
+    reading.asked = true;
+    if (reply.ok() && reply->code == Code::kOk)
+      reading.fetched[partition].lost.insert(indexes.upper_bound(reply->through), indexes.end());
+  }
 }
 
 // Adds about `max` changes of these partitions to `fetched`, or reports a gap.

@@ -61,6 +61,7 @@ class Feeds {
   Result<shard::ReadFeedReply> ask(uint32_t shard, const shard::ReadFeed& question,
                                    Instant deadline);
   Status next_changes(Reading& reading);
+  void find_lost_prepares(Reading& reading);
   Status collect(Reading& reading, const std::vector<uint32_t>& partitions, size_t max);
   TailPtr tail_of(const shard::BucketRecord& bucket);
   void follow(const TailPtr& tail, uint32_t partition);
