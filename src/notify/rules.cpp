@@ -29,6 +29,10 @@ constexpr std::string_view kEventsThatHappen[] = {"s3:ObjectCreated:Put",
                                                   "s3:ObjectRestore:Delete",
                                                   "s3:Replication:OperationFailedReplication",
                                                   "s3:Replication:OperationCompletedReplication"};
+// What the events begin with that partitions record only from shard::kNotices on.
+constexpr std::string_view kLaterEvents[] = {
+    "s3:ObjectTagging:Delete", "s3:LifecycleTransition",
+    "s3:ObjectTransition:", "s3:ObjectRestore:", "s3:Replication:"};
 // Nothing is stored with less redundancy, and ReplicationTime and Intelligent-Tiering are refused.
 constexpr std::string_view kEventsWithoutCause[] = {
     "s3:ReducedRedundancyLostObject", "s3:IntelligentTiering", "s3:Replication:OperationNotTracked",
@@ -74,6 +78,18 @@ EventSupport support_of(std::string_view name) {
   return name.starts_with("s3:ObjectAccessed:") || name == "s3:ObjectTransition:Failed"
              ? EventSupport::kNeverSent
              : EventSupport::kUnknown;
+}
+
+bool needs_notices(std::string_view name) {
+  const std::vector<std::string> wanted{std::string(name)};
+  bool names_any = false;
+  for (const std::string_view event : kEventsThatHappen) {
+    if (!is_wanted(wanted, event)) continue;
+    const auto is_of_kind = [&](std::string_view kind) { return event.starts_with(kind); };
+    if (std::ranges::none_of(kLaterEvents, is_of_kind)) return false;
+    names_any = true;
+  }
+  return names_any;
 }
 
 std::string encode_rules(const std::vector<Rule>& rules) {

@@ -35,6 +35,8 @@ enum class EventSupport : unsigned char {
 };
 // `name` may end with "*".
 EventSupport support_of(std::string_view name);
+// Whether its events are sent, but none of them below the feature level shard::kNotices.
+bool needs_notices(std::string_view name);
 
 // For shard::kNotificationItem. Empty if there are no rules.
 std::string encode_rules(const std::vector<Rule>& rules);

@@ -119,6 +119,7 @@ struct ConsumerState {
 struct ConsumerListing {
   shard::BucketRecord bucket;
   std::vector<ConsumerState> each;  // by name
+  bool records_notices = true;      // all partitions do, as far as they were asked
 };
 struct ListConsumers {
   using Answer = ConsumerListing;

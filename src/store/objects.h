@@ -73,6 +73,7 @@ struct Configure {
   // Incarnation and epoch of the record that the value was checked against. kAborted: the bucket
   // has changed since.
   std::optional<std::pair<uint64_t, uint64_t>> checked_against = {};
+  bool needs_notices = false;  // it asks for events that only feature level shard::kNotices records
 };
 
 // Each bucket as it was at some moment of the call; a long list is not a snapshot.

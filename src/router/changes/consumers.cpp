@@ -387,6 +387,8 @@ Result<store::ConsumerListing> Consumers::list(const shard::BucketRecord& bucket
     }
   }
   store::ConsumerListing out{bucket, {}};
+  out.records_notices =
+      std::ranges::all_of(replies, [](const auto& reply) { return reply->records_notices; });
   for (auto& [name, state] : states)
     out.each.push_back(std::move(state));
   return out;

@@ -70,8 +70,14 @@ Result<shard::BucketRecord> ChangeRequests::on(store::Configure& request, const 
   const bool limits_attempts = request.item.starts_with(shard::kGroupConsumer) &&
                                shard::GroupSettings::parse(request.value).max_attempts != 0;
   DRUMLIN_TRY(levels_.require(limits_attempts ? shard::kKeyPrimitives : shard::kCapture));
+  if (request.needs_notices) DRUMLIN_TRY(levels_.require(shard::kNotices));
   // A partition below the feature level would leave the change half done.
-  DRUMLIN_TRY(consumers_.list(before, call.deadline).status());
+  DRUMLIN_ASSIGN(const auto partitions, consumers_.list(before, call.deadline));
+  if (request.needs_notices && !partitions.records_notices) {
+    return Status(
+        Code::kUnavailable,
+        "a partition has not reached feature level 25 yet: it does once all of its nodes are up");
+  }
   DRUMLIN_ASSIGN(auto record, buckets_.configure(request, call));
   indexes_.build(record);
   return record;

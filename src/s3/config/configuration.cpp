@@ -5,10 +5,12 @@
 
 #include "s3/body/body.h"
 #include "s3/config/acl.h"
+#include "s3/config/notification.h"
 #include "s3/config/subresources.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/version_id.h"
 #include "s3/xml.h"
+#include "shard/consumers/types.h"
 
 namespace drumlin::s3 {
 
@@ -33,6 +35,8 @@ Outcome<Result<shard::BucketRecord>> configure(const Context& context, const Req
     DRUMLIN_S3_ASSIGN(change.value, setting.read_for(context, request, document));
     if (!bucket.ok()) return bucket;
     change.checked_against = {bucket->incarnation, bucket->epoch};
+    change.needs_notices = change.item == shard::kNotificationItem &&
+                           adds_rule_for_notices(bucket->setting(change.item), change.value);
     auto done = context.ask(change);
     if (!done.is(Code::kAborted) || attempt == kMaxAttempts ||
         context.runtime.clock().now() >= deadline)

@@ -58,13 +58,16 @@ bool is_sent(const std::string& event) {
   return notify::support_of(event) == notify::EventSupport::kSupported;
 }
 
-// `mc event add` asks for s3:ObjectAccessed:* by default, so among others it only gets a warning.
 // Clients change one rule by sending all, so the events of `present` rules are not judged again.
-Check check_events(const notify::Rule& rule, const std::vector<notify::Rule>& present) {
-  const auto is_same = [&](const notify::Rule& each) {
+bool is_present(const notify::Rule& rule, const std::vector<notify::Rule>& present) {
+  return std::ranges::any_of(present, [&](const notify::Rule& each) {
     return each.arn == rule.arn && each.events == rule.events;
-  };
-  if (std::ranges::any_of(present, is_same)) return good();
+  });
+}
+
+// `mc event add` asks for s3:ObjectAccessed:* by default, so among others it only gets a warning.
+Check check_events(const notify::Rule& rule, const std::vector<notify::Rule>& present) {
+  if (is_present(rule, present)) return good();
   for (const std::string& event : rule.events) {
     if (notify::support_of(event) == notify::EventSupport::kUnknown)
       return invalid_argument("The event is not supported for notifications", "Event", event);
@@ -110,6 +113,13 @@ Outcome<std::string> read_notification(const Context& context, const Request& re
     rules.push_back(std::move(rule));
   }
   return notify::encode_rules(rules);
+}
+
+bool adds_rule_for_notices(std::string_view before, std::string_view after) {
+  const auto present = notify::decode_rules(before);
+  return std::ranges::any_of(notify::decode_rules(after), [&](const notify::Rule& rule) {
+    return !is_present(rule, present) && std::ranges::any_of(rule.events, notify::needs_notices);
+  });
 }
 
 void add_notification_warning(std::string_view kept, http::Headers& headers) {

@@ -50,6 +50,7 @@ Result<std::string> answer(const Source& from, const ReadConsumers& read) {
   DRUMLIN_CHECK(cached != nullptr, "refuse_read() caches the row");
   const BucketRow& row = *cached;
   reply.counts_attempts = from.state.level >= kKeyPrimitives;
+  reply.records_notices = from.state.level >= kNotices;
   if (from.state.site.has_changed_hands()) reply.site_epoch = from.state.site.epoch;
   DRUMLIN_ASSIGN(const ConsumerList list, read_consumers(from.view, from.keys, read.incarnation));
   for (const Consumer& consumer : list.each) {

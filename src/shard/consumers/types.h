@@ -289,11 +289,13 @@ struct ReadConsumersReply {
   // ShardSite::epoch once the sites have changed roles, else 0. Each site has its own serial
   // numbers and scans.
   uint64_t site_epoch = 0;
+  bool records_notices = false;  // the shard has reached kNotices
   void fields(auto& a) {
     a(code, consumers, missed, items, through);
     a.added(1, eras.each, kVersionsAfterRestore);
     a.added(2, counts_attempts, kKeyPrimitives);
     a.added(3, site_epoch, kSites);
+    a.added(4, records_notices, kNotices);
   }
 };
 

@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import datetime
 import http.client
+import http.server
 import json
 import signal
 import subprocess
@@ -20,6 +21,7 @@ import urllib.request
 from support.api import at_newest_level, call_api, eventually
 from support.program import run_drumlin
 from support.users import WithUsers
+from support.webhooks import Receiver
 from support.world import BINARY, World, run_javascript
 
 Change = dict[str, typing.Any]
@@ -298,6 +300,23 @@ class ExpiringPermission(WithUsers):
             with contextlib.suppress(http.client.IncompleteRead, ConnectionError):
                 for line in stream:
                     self.assertEqual(json.loads(line), {"Records": []})
+
+
+class EventsOfAnEarlierLevel(unittest.TestCase):
+    def test_a_rule_for_events_of_a_higher_level_is_refused(self) -> None:
+        receiver = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Receiver))
+        settings = {"cluster.features": "23", "notifications.webhooks": f"a http://127.0.0.1:{receiver.server_port}"}
+        s3 = self.enterContext(World(1, settings)).s3()
+        s3.create_bucket(Bucket="data")
+
+        def subscribe(*events: str) -> None:
+            s3.put_bucket_notification_configuration(Bucket="data", NotificationConfiguration={
+                "QueueConfigurations": [{"QueueArn": "arn:aws:sqs:::a", "Events": list(events)}]})
+
+        subscribe("s3:ObjectTagging:*", "s3:Replication:OperationMissedThreshold")
+        for event in ("s3:ObjectRestore:*", "s3:LifecycleTransition", "s3:Replication:*", "s3:ObjectTagging:Delete"):
+            with self.assertRaisesRegex(s3.exceptions.ClientError, "NotImplemented"):
+                subscribe("s3:ObjectCreated:*", event)
 
 
 class MinioListens(unittest.TestCase):
