@@ -163,14 +163,16 @@ Result<KeyManager::Bounds> KeyManager::bounds_for(const shard::UserRecord& user)
     out = {details.inherited, details.expires, details.claims};
     if (!details.policy.empty()) out.policies.push_back(details.policy);
   }
+  if (credential.session && !credential.session->policy.empty())
+    out.policies.push_back(credential.session->policy);
   if (!is_caller(user.name)) {
     if (out.policies.empty()) return Bounds();
-    return too_wide("a key with a policy makes keys only for its own user: use a key without one");
+    return too_wide(
+        "a key or session with a policy makes keys only for its own user: use one without");
   }
   out.of_own_user = true;
   if (!credential.session) return out;
   const auth::Session& session = *credential.session;
-  if (!session.policy.empty()) out.policies.push_back(session.policy);
   // A job that was given credentials for an hour must not make itself lasting ones.
   if (session.user == 0 && !session.from_cookie && !allows(kManageUsers).ok())
     out.expires =

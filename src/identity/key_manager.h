@@ -3,7 +3,7 @@
 //
 // Administrators manage the keys of their tenant's users. With admin:ManageOwnKeys a user manages
 // its own. A credential never yields a wider one: a user's own key inherits the policies and the
-// expiry of the key or session that creates it, and a key with a policy makes none for other users.
+// expiry of the key or session that creates it, and one with a policy makes none for other users.
 //
 // Errors: kPermissionDenied; kNotFound, also for a key that the caller may not see;
 // kInvalidArgument; kAlreadyExists; kTooLarge; kUnsupported during an upgrade; and those of the

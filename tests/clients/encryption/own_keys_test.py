@@ -9,7 +9,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support.api import basic, call_api, eventually
+from support.api import Json, basic, call_api, eventually
 from support.own_keys import OWN_KEYS, WithKeys
 from support.tenants import allow, policy_of, quoted, unique
 
@@ -90,6 +90,19 @@ class OwnKeys(WithKeys):
         self.expect(403, narrow, "POST", f"/v1/users/{other.name}/keys")
         self.expect(403, narrow, "POST", f"/v1/keys/{other.key[0]}/update", {"secret_key": "now it is mine"})
         self.expect(204, narrow, "POST", f"/v1/keys/{other.key[0]}/disable")
+
+    def test_an_administrators_narrowed_session_makes_no_key_for_others(self) -> None:
+        admin, other = self.new_user(unique("admin"), "admin"), self.new_user(unique("other"), "admin")
+
+        def post(keys: Json, target: str, body: bytes | None = None) -> int:
+            return call_api(self.world, "POST", target, body, (keys["AccessKeyId"], keys["SecretAccessKey"]), 0,
+                            **{"x-amz-security-token": keys["SessionToken"]})[0]
+
+        narrow = self.temporary(admin, Policy=json.dumps(policy_of(allow("admin:ManageUsers"))))
+        self.assertEqual(post(narrow, f"/v1/users/{other.name}/keys"), 403)
+        self.assertEqual(post(narrow, f"/v1/keys/{other.key[0]}/update", b'{"secret_key": "now it is mine"}'), 403)
+        self.assertEqual(post(narrow, f"/v1/keys/{other.key[0]}/disable"), 204)
+        self.assertEqual(post(self.temporary(admin), f"/v1/users/{other.name}/keys"), 201)
 
     def test_temporary_credentials_make_no_lasting_key(self) -> None:
         keys = self.temporary(self.new_user(unique("user"), OWN_KEYS))
