@@ -87,6 +87,7 @@ void OwnKeysWorkload::administer(ApiClient& api) {
   spawn(&OwnKeysWorkload::keep_reading);
   for (uint32_t step = 0; step < plan_.key_steps && !stopped_; ++step) {
     if (step == 0 || api.rng.chance(3, 4)) repair(api);
+    if (step == 0) try_narrowed_session_of_root(api);
     if (api.rng.chance(1, 2)) begin_session(api);
     if (api.rng.chance(1, 3)) create_second_key(api);
     take_step(api);
@@ -227,6 +228,23 @@ void OwnKeysWorkload::begin_session(ApiClient& api) {
     return cluster_.verdict().safety("keys", "an unusable key got temporary credentials");
   world_.chaos().reached("sim.session_of_a_key");
   callers_.push_back(std::move(caller));
+}
+
+// A key of the holder could read the cellar, which this session cannot.
+void OwnKeysWorkload::try_narrowed_session_of_root(ApiClient& api) {
+  const auto session = get_session_token(
+      api.runtime, cluster_.s3(api.node()), ApiClient::root_keys(),
+      R"({"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"admin:ManageUsers"}})");
+  if (!session) return;
+  http::Headers headers;
+  headers.append("x-amz-security-token", session->token);
+  api.keys = session->key;
+  const ApiClient::Answer answer = api.ask("POST", "/v1/users/holder/keys", {}, headers);
+  api.keys = ApiClient::root_keys();
+  if (!answer.is_definite()) return;
+  cluster_.verdict().evaluated("keys");
+  if (answer.status == 201)
+    cluster_.verdict().safety("keys", "a session with a policy has made a key for another user");
 }
 
 // -- Reads

@@ -55,6 +55,7 @@ class OwnKeysWorkload final : public Workload {
               const Effect& effect);
   void create_second_key(ApiClient& api);
   void begin_session(ApiClient& api);
+  void try_narrowed_session_of_root(ApiClient& api);
   void keep_reading(ApiClient& api);
   void read_with_all(ApiClient& api);
   void read(ApiClient& api, const Caller& caller);

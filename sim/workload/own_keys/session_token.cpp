@@ -5,6 +5,7 @@
 #include "auth/canonical.h"
 #include "base/hash/digest.h"
 #include "base/text/text.h"
+#include "base/text/uri.h"
 #include "base/text/utc.h"
 #include "http/client.h"
 #include "sim/workload/s3_client.h"
@@ -41,12 +42,16 @@ http::RequestHead signed_for_sts(const std::string& host, std::string_view query
 }  // namespace
 
 std::optional<SessionToken> get_session_token(Runtime& runtime, const Endpoint& node,
-                                              const auth::Credentials& key) {
+                                              const auth::Credentials& key,
+                                              std::string_view policy) {
   http::ClientLimits limits;
   limits.connect_timeout = 1s;
   http::Client client(runtime, node, limits);
-  const http::RequestHead head = signed_for_sts(
-      node.to_string(), "Action=GetSessionToken&Version=2011-06-15", key, runtime.clock().wall());
+  const std::string query = fmt::format(
+      "Action=GetSessionToken&{}Version=2011-06-15",
+      policy.empty() ? "" : "Policy=" + percent_encode(policy, /*keep_slash=*/false) + "&");
+  const http::RequestHead head =
+      signed_for_sts(node.to_string(), query, key, runtime.clock().wall());
   const auto response =
       client.request(head, {}, after(runtime.clock(), S3Client::kPatience), 1 << 20);
   if (!response.ok() || response->head.status != 200) return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "auth/credentials.h"
 #include "runtime/runtime.h"
@@ -17,6 +18,7 @@ struct SessionToken {
 
 // Sends GetSessionToken to a node's S3 port, once. Yields. Nothing if it fails in any way.
 std::optional<SessionToken> get_session_token(Runtime& runtime, const Endpoint& node,
-                                              const auth::Credentials& key);
+                                              const auth::Credentials& key,
+                                              std::string_view policy = {});
 
 }  // namespace drumlin::sim
