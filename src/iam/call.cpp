@@ -153,7 +153,9 @@ Status Call::save(const Subject& subject, std::string policy_text) const {
     return invalid_input("The policy " + subject.name +
                          " is built in: create one of this name to replace it");
   }
-  Status saved = change({shard::PutEntity{subject.entity, false, std::move(policy_text)}});
+  shard::PutEntity put{subject.entity, false, std::move(policy_text)};
+  if (!put.policy_text.empty()) put.replaced_text = subject.text;
+  Status saved = change({std::move(put)});
   if (saved.is(Code::kFailedPrecondition)) return {Code::kAborted, saved.message()};
   return saved;
 }

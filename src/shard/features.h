@@ -129,6 +129,7 @@ inline constexpr uint32_t kRestoredSkips = 31;       // RestoredVersion::skipped
 inline constexpr uint32_t kOutdatedCopies = 31;      // after an object's metadata was replaced
 inline constexpr uint32_t kUniqueGroupIds = 32;      // Consumer::id
 inline constexpr uint32_t kGapsAtBothSites = 32;     // Consumer::inherited_gap
+inline constexpr uint32_t kGuardedSettings = 32;     // of SetQuota, PutPolicy and PutEntity
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

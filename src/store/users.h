@@ -128,7 +128,8 @@ struct GetUsers {
   bool now = false;
 };
 
-// Refusals are the shard's: see the headers of shard/users. The store sets `ignore_case`.
+// Refusals are the shard's: see the headers of shard/users. The store sets `ignore_case`. Below
+// the level kGuardedSettings it drops the conditions of that level.
 struct ChangeUsers {
   using Answer = Done;
   OneOf<shard::CreateUser, shard::DeleteUser, shard::SetUserState, shard::CreateKey,

@@ -11,6 +11,7 @@
 #include "shard/buckets/kept_quotas.h"
 #include "shard/buckets/metadata_size.h"
 #include "shard/buckets/namespaces.h"
+#include "store/repeat.h"
 #include "store/usage.h"
 
 namespace drumlin::api {
@@ -80,7 +81,10 @@ Status remove_kept_quota(const AdminCall& call, const std::string& bucket, Statu
     shard::EntityRecord changed = *kept;
     if (std::erase_if(changed.items, [&](const auto& each) { return each.name == bucket; }) == 0)
       continue;
-    DRUMLIN_TRY(call.ask(store::ChangeUsers{shard::PutEntity{std::move(changed)}}).status());
+    const Status put = call.ask(store::ChangeUsers{shard::PutEntity{std::move(changed)}}).status();
+    if (put.is(Code::kFailedPrecondition) || put.is(Code::kNotFound))
+      return {Code::kAborted, "the kept quotas have been changed meanwhile: try again"};
+    DRUMLIN_TRY(put);
     if_none = Status();
   }
   return if_none;
@@ -96,7 +100,8 @@ Status change_bucket_quota(const AdminCall& call, const std::string& bucket) {
   const shard::BucketRecord& record = *found;
   DRUMLIN_ASSIGN(const Quota quota, changed_quota(call, shard::quota_of(record), false));
   return call
-      .ask(store::Configure{bucket, std::string(shard::kQuotaItem), shard::quota_item(quota)})
+      .ask(store::Configure{bucket, std::string(shard::kQuotaItem), shard::quota_item(quota),
+                            std::pair(record.incarnation, record.epoch)})
       .status();
 }
 
@@ -110,7 +115,7 @@ Status change_holder_quota(const AdminCall& call, const std::string& name, bool 
     now = tenant->quota;
   if (const auto* const user = table->user(name); user != nullptr && !of_tenant) now = user->quota;
   DRUMLIN_ASSIGN(const Quota quota, changed_quota(call, now, true));
-  return call.ask(store::ChangeUsers{shard::SetQuota{name, of_tenant, quota}}).status();
+  return call.ask(store::ChangeUsers{shard::SetQuota{name, of_tenant, quota, now}}).status();
 }
 
 schema::Quota describe_quota(const Quota& quota) {
@@ -195,12 +200,12 @@ Result<Response> change_quota(const AdminCall& call) {
     return call.bad_request("name exactly one of bucket, namespace, user and tenant");
   const auto& [kind, given] = holders[0];
   DRUMLIN_ASSIGN(const auto name, kind == "user" ? TenantScope(call).resolve(given) : given);
-  if (kind == "user" || kind == "tenant") {
-    DRUMLIN_TRY(change_holder_quota(call, name, kind == "tenant"));
-  } else {
-    DRUMLIN_TRY(
-        change_bucket_quota(call, kind == "bucket" ? given : shard::bucket_of_namespace(given)));
-  }
+  const auto change = [&] {
+    if (kind == "user" || kind == "tenant")
+      return change_holder_quota(call, name, kind == "tenant");
+    return change_bucket_quota(call, kind == "bucket" ? given : shard::bucket_of_namespace(given));
+  };
+  DRUMLIN_TRY(store::repeat_while_aborted(call.services.runtime.clock(), call.deadline(), change));
   call.services.observer.log.info("users", "quota changed", {{"kind", kind}, {"of", name}});
   return no_content();
 }

@@ -20,6 +20,16 @@ const auth::BuiltInPolicy* built_in(std::string_view name) {
   return find_named(all, without_tenant(name));
 }
 
+// A text that another request has written meanwhile stays.
+Status store_built_in(const AdminCall& request, const std::string& name,
+                      const auth::BuiltInPolicy& policy) {
+  const shard::PutPolicy put{.policy = name, .text = std::string(policy.text), .only_new = true};
+  const Status stored = request.ask(store::ChangeUsers{put}).status();
+  if (stored.is(Code::kAborted)) return {};
+  if (stored.ok()) request.services.observer.log.info("users", "policy written", {{"of", name}});
+  return translate_change_error(request, stored, "InUse");
+}
+
 // A built-in policy is stored as an ordinary one when it is first attached.
 Result<Response> change_attachment(const AdminCall& request, bool of_group) {
   const TenantScope scope(request);
@@ -30,10 +40,8 @@ Result<Response> change_attachment(const AdminCall& request, bool of_group) {
   const auth::BuiltInPolicy* const own = attached ? built_in(policy) : nullptr;
   if (own != nullptr) {
     DRUMLIN_ASSIGN(const auto table, request.users_now());
-    if (table->policies().find(policy) == nullptr) {
-      DRUMLIN_TRY(try_change(request, "policy written", policy,
-                             {shard::PutPolicy{policy, std::string(own->text)}}));
-    }
+    if (table->policies().find(policy) == nullptr)
+      DRUMLIN_TRY(store_built_in(request, policy, *own));
   }
   return change_users(request, attached ? "policy attached" : "policy detached", holder,
                       {shard::AttachPolicy{policy, holder, of_group, attached}});

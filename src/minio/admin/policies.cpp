@@ -89,16 +89,20 @@ const std::string& shown_text(const shard::PolicyRecord& policy) {
 }
 
 // Below the feature level, older nodes would drop the given text.
-Status put_translated(const AdminCall& call, const std::string& stored, const std::string& text,
-                      const std::string& given) {
-  return call.change({shard::PutPolicy{stored, text, call.table->has_journal() ? given : ""}});
+Status put_translated(const AdminCall& call, shard::PutPolicy put) {
+  if (!call.table->has_journal()) put.given.clear();
+  return call.change({std::move(put)});
 }
 
-// A canned policy is stored when it is first attached.
+// A canned policy is stored when it is first attached, unless another request writes it meanwhile.
 Status attach_stored(const AdminCall& call, const shard::AttachPolicy& attach) {
   if (stored_policy(call, attach.policy) == nullptr) {
     const std::string_view name = shown_policy(attach.policy);
-    DRUMLIN_TRY(put_translated(call, attach.policy, canned_text(name), canned_as_in_minio(name)));
+    const Status stored = put_translated(call, {.policy = attach.policy,
+                                                .text = canned_text(name),
+                                                .given = canned_as_in_minio(name),
+                                                .only_new = true});
+    if (!stored.is(Code::kAborted)) DRUMLIN_TRY(stored);
   }
   return call.change({attach});
 }
@@ -274,7 +278,7 @@ Result<std::string> put_policy(AdminCall& call) {
   const size_t max_bytes =
       call.table->has_journal() ? auth::kMaxTranslatedPolicyBytes : auth::kMaxPolicyBytes;
   DRUMLIN_ASSIGN(const std::string text, translate_whole(call, given, std::nullopt, max_bytes));
-  DRUMLIN_TRY(put_translated(call, stored, text, given));
+  DRUMLIN_TRY(put_translated(call, {stored, text, given}));
   return std::string();
 }
 

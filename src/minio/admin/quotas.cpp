@@ -6,6 +6,7 @@
 #include "minio/admin/requests.h"
 #include "minio/admin/routes.h"
 #include "shard/buckets/namespaces.h"
+#include "store/repeat.h"
 
 namespace drumlin::minio {
 namespace {
@@ -23,19 +24,25 @@ Result<shard::BucketRecord> find_bucket(AdminCall& call) {
                      "bucket \"" + percent_encode(name) + "\" does not exist: create it first");
 }
 
+Status limit_bytes(AdminCall& call, uint64_t bytes) {
+  DRUMLIN_ASSIGN(const shard::BucketRecord bucket, find_bucket(call));
+  shard::Quota quota = shard::quota_of(bucket);
+  quota.bytes = bytes == 0 ? shard::Quota::kNone : bytes;
+  const store::Configure change{bucket.name, std::string(shard::kQuotaItem),
+                                shard::quota_item(quota),
+                                std::pair(bucket.incarnation, bucket.epoch)};
+  return call.ask(change).status();
+}
+
 }  // namespace
 
 Result<std::string> set_bucket_quota(AdminCall& call) {
   DRUMLIN_ASSIGN(const uint64_t bytes, parse_quota_request(call.body));
   if (bytes > kMaxQuotaBytes)
     return Status(Code::kInvalidArgument, "a quota is at most 4 EiB: clear it instead");
-  DRUMLIN_ASSIGN(const shard::BucketRecord bucket, find_bucket(call));
   call.subjects.push_back(bytes == 0 ? "no limit" : std::to_string(bytes) + " bytes");
-  shard::Quota quota = shard::quota_of(bucket);
-  quota.bytes = bytes == 0 ? shard::Quota::kNone : bytes;
-  const store::Configure change{bucket.name, std::string(shard::kQuotaItem),
-                                shard::quota_item(quota)};
-  DRUMLIN_TRY(call.ask(change).status());
+  const auto change = [&] { return limit_bytes(call, bytes); };
+  DRUMLIN_TRY(store::repeat_while_aborted(call.runtime.clock(), call.deadline(), change));
   return std::string();
 }
 

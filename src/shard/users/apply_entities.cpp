@@ -75,7 +75,13 @@ Result<Reply> apply(Context& c, const PutEntity& put) {
   if (!put.create && !subject) return refused_as(Code::kNotFound, quoted + " does not exist");
   TableChange change(c, tenant_of_name(entity.name));
   DRUMLIN_ASSIGN(const auto stored, remove_entity(c, entity.kind, entity.name, change));
-  if (entity.version != (stored ? stored->version : 0))
+  bool is_outdated = entity.version != (stored ? stored->version : 0);
+  if (!is_outdated && !put.replaced_text.empty()) {
+    DRUMLIN_ASSIGN(const auto policy,
+                   c.read<PolicyRecord>(c.keys.policy(entity.name), "policy record"));
+    is_outdated = !policy || policy->text != put.replaced_text;
+  }
+  if (is_outdated)
     return refused_as(Code::kFailedPrecondition, quoted + " has been changed meanwhile: try again");
   DRUMLIN_ASSIGN(const auto too_large, old_limits::check_entity(c, entity));
   if (too_large) return *too_large;

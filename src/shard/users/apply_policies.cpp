@@ -105,6 +105,8 @@ Result<Reply> add_policy(const Context& c, const PutPolicy& put, TableChange& ch
   DRUMLIN_ASSIGN(const auto too_large, old_limits::check_policy(c, put));
   if (too_large) return *too_large;
   DRUMLIN_ASSIGN(const auto old, c.read<PolicyRecord>(c.keys.policy(put.policy), "policy record"));
+  if (old && put.only_new)
+    return refused_as(Code::kAborted, "policy \"" + put.policy + "\" has been written meanwhile");
   if (old) change.remove(*old);
   if (!old && put.ignore_case) {
     DRUMLIN_ASSIGN(const auto collision, check_letter_case(c, c.keys.policies(), put.policy));

@@ -15,6 +15,10 @@ Reply no_such_tenant(std::string_view name) {
   return refused_as(Code::kNotFound, "no tenant \"" + std::string(name) + "\"");
 }
 
+Reply quota_has_changed() {
+  return refused_as(Code::kAborted, "the quota has been changed meanwhile: try again");
+}
+
 Result<std::optional<TenantRecord>> read_tenant(const Context& c, std::string_view name) {
   return c.read<TenantRecord>(c.keys.tenant(name), "tenant record");
 }
@@ -99,12 +103,14 @@ Result<Reply> apply(Context& c, const SetQuota& set) {
   if (set.of_tenant) {
     DRUMLIN_ASSIGN(auto tenant, read_tenant(c, set.holder));
     if (!tenant) return no_such_tenant(set.holder);
+    if (set.before && *set.before != tenant->quota) return quota_has_changed();
     TableChange change(c, set.holder);
     change.replace(*tenant, TenantRecord{tenant->name, tenant->number, tenant->created, set.quota});
     return change.commit();
   }
   DRUMLIN_ASSIGN(auto user, read_user(c, c.keys.user_name(set.holder)));
   if (!user) return no_such_user(set.holder);
+  if (set.before && *set.before != user->quota) return quota_has_changed();
   UserRecord changed = *user;
   changed.quota = set.quota;
   return replace_record(c, *user, changed);

@@ -92,6 +92,7 @@ void fields(A& a, DeleteTenant& v) {
 template <typename A>
 void fields(A& a, SetQuota& v) {
   a(v.holder, v.of_tenant, v.quota);
+  a.required(128, "quota before", v.before, kGuardedSettings);
 }
 template <typename A>
 void fields(A& a, UserRecord& v) {
@@ -131,6 +132,7 @@ template <typename A>
 void fields(A& a, PutEntity& v) {
   a(v.entity, v.create, v.policy_text);
   a.required(128, "ignore case", v.ignore_case, kUsersJournal);
+  a.required(129, "replaced text", v.replaced_text, kGuardedSettings);
 }
 template <typename A>
 void fields(A& a, DeleteProvider& v) {
@@ -219,6 +221,7 @@ void fields(A& a, PutPolicy& v) {
   a(v.policy, v.text);
   a.added(1, v.given, kKeyDetails);
   a.required(128, "ignore case", v.ignore_case, kUsersJournal);
+  a.required(129, "only new", v.only_new, kGuardedSettings);
 }
 template <typename A>
 void fields(A& a, DeletePolicy& v) {

@@ -74,6 +74,9 @@ struct PutEntity {
   bool create = false;
   std::string policy_text = {};  // of a policy; empty: it stays
   bool ignore_case = false;
+  // PutPolicy leaves the entity's version as it is. So a sender that keeps the replaced text as an
+  // older version names it here. kFailedPrecondition: the policy has another text by now.
+  std::string replaced_text = {};
 };
 struct DeleteProvider {
   static constexpr CommandTraits kTraits{"DeleteProvider", kImports,           Locking::kNone,

@@ -46,6 +46,7 @@ struct PutPolicy {
   std::string text;  // replaces an existing policy of that name
   std::string given = {};
   bool ignore_case = false;
+  bool only_new = false;  // kAborted: the policy exists
 };
 struct DeletePolicy {
   static constexpr CommandTraits kTraits{"DeletePolicy",  kUserPolicies,      Locking::kNone,

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -61,6 +62,7 @@ struct SetQuota {
   std::string holder;  // a user, or a tenant. kNotFound
   bool of_tenant = false;
   Quota quota = {};
+  std::optional<Quota> before = {};  // kAborted: the holder has another quota by now
 };
 
 }  // namespace drumlin::shard

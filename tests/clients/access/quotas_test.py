@@ -185,6 +185,14 @@ class Storage(WithQuotas):
                          {"bytes": 10 << 30, "requests_per_s": 600, "bytes_per_s": 10**6})
         self.assertRegex(self.drumlin(None, "admin", "quota", "list"), rf"user +{self.user.name} .* 10.* 600 ")
 
+    def test_concurrent_changes_keep_each_others_limits(self) -> None:
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            for kind, name in (("bucket", self.name), ("user", self.user.name), ("tenant", self.tenant)):
+                for limit in range(1000, 1030):
+                    targets = [f"/v1/quotas?{kind}={name}&{each}={limit}" for each in ("bytes", "objects")]
+                    list(pool.map(lambda target: self.expect(204, None, "PUT", target), targets))
+                    self.assertEqual(self.row(kind, name)["quota"], {"bytes": limit, "objects": limit}, kind)
+
     def test_wrong_quotas_are_refused(self) -> None:
         bucket, user = f"bucket={self.name}", f"user={self.user.name}"
         for query in ("bytes=1", bucket, f"{bucket}&{user}&bytes=1", f"{bucket}&bytes=-1", f"{bucket}&bytes=1GiB",

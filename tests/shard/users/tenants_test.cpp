@@ -77,5 +77,16 @@ TEST_F(TenantsTest, AQuotaChangesTheVersionOfTheTable) {
   }
 }
 
+TEST_F(TenantsTest, AQuotaReplacesOnlyTheOneThatWasRead) {
+  run(RaiseLevel{kGuardedSettings, "a name"});
+  run(CreateUser{"north/ann"});
+  for (const bool of_tenant : {false, true}) {
+    const std::string holder = of_tenant ? "north" : "north/ann";
+    EXPECT_EQ(run(SetQuota{holder, of_tenant, {.bytes = 9}, Quota()}), Code::kOk);
+    EXPECT_EQ(run(SetQuota{holder, of_tenant, {.objects = 5}, Quota()}), Code::kAborted);
+    EXPECT_EQ(run(SetQuota{holder, of_tenant, {9, 5}, Quota{.bytes = 9}}), Code::kOk);
+  }
+}
+
 }  // namespace
 }  // namespace drumlin::shard::test

@@ -23,6 +23,20 @@ struct UserPoliciesTest : ::testing::Test {
   Reply last;
 };
 
+TEST_F(UserPoliciesTest, ATextIsNotReplacedByARequestThatHasNotSeenIt) {
+  run(RaiseLevel{kGuardedSettings, "a name"});
+  const PutPolicy built_in{.policy = "p", .text = "wide", .only_new = true};
+  EXPECT_EQ(run(built_in), Code::kOk);
+  EXPECT_EQ(run(PutPolicy{"p", "narrow"}), Code::kOk);
+  EXPECT_EQ(run(built_in), Code::kAborted);
+  PutEntity next{
+      .entity = {EntityKind::kPolicy, "p"}, .policy_text = "v2", .replaced_text = "wide"};
+  EXPECT_EQ(run(next), Code::kFailedPrecondition);
+  EXPECT_EQ(table().policies.at(0).text, "narrow");
+  next.replaced_text = "narrow";
+  EXPECT_EQ(run(next), Code::kOk);
+}
+
 TEST_F(UserPoliciesTest, AreWrittenReplacedAndDeleted) {
   EXPECT_EQ(run(PutPolicy{"p", "one"}), Code::kOk);
   const uint64_t version = table().version;
