@@ -357,7 +357,10 @@ Result<store::RemoteChange> change_remote(Context& c, const TierReader& reader,
   DRUMLIN_TRY(c.directory.refresh());
   const EntryPtr old = c.directory.find(request.remote.name);
   const bool puts = request.task == Task::kCreate || request.task == Task::kPut;
-  if (!old && !puts) return Status(Code::kNotFound, "there is no remote of that name");
+  if (!old && (!puts || request.if_version))
+    return Status(Code::kNotFound, "there is no remote of that name");
+  if (request.if_version && *request.if_version != old->version)
+    return Status(Code::kAborted, "the remote was changed meanwhile: try again");
   std::vector<std::string> warnings;
   DRUMLIN_ASSIGN(const ChangeOutcome outcome, puts ? put_remote(c, reader, request, old, warnings)
                                                    : act_on(c, request, *old, warnings));

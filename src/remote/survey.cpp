@@ -164,6 +164,7 @@ store::RemoteListing list_records(const Context& c) {
   for (const auto& [key, entry] : c.directory.remotes()) {
     out.each.push_back({entry->record});
     out.each.back().remote.clear_secrets();
+    out.each.back().version = entry->version;
   }
   return out;
 }

@@ -49,7 +49,8 @@ ANSWER(Remote, "",
   OPTIONAL(std::optional<std::string>, remedy)
   OPTIONAL(std::optional<std::vector<RemoteSender>>, buckets)
   OPTIONAL(std::optional<TierUsage>, tier)
-  OPTIONAL(std::optional<bool>, complete, "As in RemoteList."))
+  OPTIONAL(std::optional<bool>, complete, "As in RemoteList.")
+  OPTIONAL(std::optional<std::string>, version, "For `if-version`. Not in lists."))
 
 ANSWER(RemoteList, "",
   MEMBER(std::vector<Remote>, remotes)

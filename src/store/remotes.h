@@ -16,7 +16,8 @@ inline constexpr auth::Action kManageRemotes = "admin:ManageRemotes";
 
 struct RemoteState {
   shard::Remote remote;
-  bool exists = true;  // false: rules or moved bodies name it, but it has no record
+  bool exists = true;    // false: rules or moved bodies name it, but it has no record
+  uint64_t version = 0;  // of the record
   struct Sender {
     std::string bucket;
     ConsumerState consumer;
@@ -74,6 +75,8 @@ struct ChangeRemote {
   shard::Remote remote;
   bool checks = true;  // new addresses and keys are tried before they are stored
   bool dry_run = false;
+  // The RemoteState::version from which `remote` was derived. kAborted: it is another by now.
+  std::optional<uint64_t> if_version = {};
 };
 
 enum class Restoration : uint8_t { kNoObject, kNotInTier, kBegun, kInProgress, kExtended };

@@ -7,6 +7,7 @@
 
 #include "api/answers.h"
 #include "api/json_reader.h"
+#include "base/text/text.h"
 
 namespace drumlin::api {
 namespace {
@@ -171,6 +172,7 @@ Result<Response> show_remote(const AdminCall& call) {
     if (state.remote.name != call.names[0]) continue;
     schema::Remote out = describe_remote(state);
     out.complete = listing.complete;
+    if (state.exists) out.version = std::to_string(state.version);
     return respond_with(out);
   }
   return Status(Code::kNotFound, "there is no remote of that name");
@@ -182,9 +184,13 @@ Result<Response> put_remote(const AdminCall& call) {
   const auto dry_run = call.flag("dry-run");
   if (!only_new || !no_check || !dry_run)
     return call.bad_request("only-new, no-check and dry-run are true or false");
+  const auto given_version = call.parameter("if-version");
+  const std::optional<uint64_t> if_version = parse_unsigned(given_version.value_or(""));
+  if (given_version && !if_version)
+    return call.bad_request("if-version is the version that a GET of the remote has shown");
   DRUMLIN_ASSIGN(Remote remote, read_remote(call.names[0], call.body));
   return answer_change(call, {*only_new ? RemoteTask::kCreate : RemoteTask::kPut, std::move(remote),
-                              !*no_check, *dry_run});
+                              !*no_check, *dry_run, if_version});
 }
 
 Result<Response> change_remote(const AdminCall& call, RemoteTask task) {

@@ -10,6 +10,7 @@
 #include "base/text/text.h"
 #include "minio/admin/routes.h"
 #include "shard/replication/rules.h"
+#include "store/repeat.h"
 
 namespace drumlin::minio {
 namespace {
@@ -68,6 +69,17 @@ json::object target_json(const store::RemoteState& state, const std::string& sou
           {"isOnline", !is_down}};
 }
 
+Result<store::RemoteState> find_remote_state(AdminCall& call, std::string_view name,
+                                             Remote::Kind kind) {
+  DRUMLIN_ASSIGN(auto listing, call.ask(store::ListRemotes{}));
+  for (store::RemoteState& each : listing.each) {
+    if (each.remote.name == name && each.remote.kind == kind) return std::move(each);
+  }
+  if (kind == Remote::Kind::kTier)
+    return call.refuse({404, "XMinioAdminTierNotFound"}, "there is no tier of that name");
+  return call.refuse({404, "XMinioAdminRemoteTargetNotFoundError"}, "there is no such remote");
+}
+
 }  // namespace
 
 Result<json::object> remote_request_in(std::string_view body) {
@@ -88,13 +100,19 @@ json::object member_object(const json::object& object, std::string_view name) {
 }
 
 Result<Remote> find_remote(AdminCall& call, std::string_view name, Remote::Kind kind) {
-  DRUMLIN_ASSIGN(auto listing, call.ask(store::ListRemotes{}));
-  for (store::RemoteState& each : listing.each) {
-    if (each.remote.name == name && each.remote.kind == kind) return std::move(each.remote);
-  }
-  if (kind == Remote::Kind::kTier)
-    return call.refuse({404, "XMinioAdminTierNotFound"}, "there is no tier of that name");
-  return call.refuse({404, "XMinioAdminRemoteTargetNotFoundError"}, "there is no such remote");
+  DRUMLIN_ASSIGN(store::RemoteState found, find_remote_state(call, name, kind));
+  return std::move(found.remote);
+}
+
+Status edit_remote(AdminCall& call, const std::string& name, Remote::Kind kind,
+                   const std::function<void(Remote&)>& edit) {
+  call.subjects.push_back(name);
+  return store::repeat_while_aborted(call.runtime.clock(), call.deadline(), [&]() -> Status {
+    DRUMLIN_ASSIGN(store::RemoteState found, find_remote_state(call, name, kind));
+    edit(found.remote);
+    return call.ask(store::ChangeRemote{.remote = found.remote, .if_version = found.version})
+        .status();
+  });
 }
 
 Result<std::string> set_remote_target(AdminCall& call) {
@@ -103,11 +121,11 @@ Result<std::string> set_remote_target(AdminCall& call) {
     return Status(Code::kUnsupported, "no write waits for a remote: leave out --sync");
   if (call.parameter("update") == "true") {
     const std::string arn = member_text(target, "arn");
-    DRUMLIN_ASSIGN(Remote remote, find_remote(call, name_in_arn(arn), Remote::Kind::kBucket));
-    if (call.parameter("creds") == "true") read_connection(target, remote);
-    if (call.parameter("bandwidth") == "true") remote.bytes_per_s = bandwidth_in(target);
-    call.subjects.push_back(remote.name);
-    DRUMLIN_TRY(call.ask(store::ChangeRemote{Task::kPut, std::move(remote)}).status());
+    const auto edit = [&](Remote& remote) {
+      if (call.parameter("creds") == "true") read_connection(target, remote);
+      if (call.parameter("bandwidth") == "true") remote.bytes_per_s = bandwidth_in(target);
+    };
+    DRUMLIN_TRY(edit_remote(call, name_in_arn(arn), Remote::Kind::kBucket, edit));
     return json::serialize(json::value(arn));
   }
   Remote remote;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -18,5 +19,9 @@ boost::json::object member_object(const boost::json::object& object, std::string
 
 // The record of that kind. Yields.
 Result<shard::Remote> find_remote(AdminCall& call, std::string_view name, shard::Remote::Kind kind);
+// Changes some settings of a remote, and keeps what other requests change meanwhile. `edit` gets
+// the record without its secrets, maybe several times.
+Status edit_remote(AdminCall& call, const std::string& name, shard::Remote::Kind kind,
+                   const std::function<void(shard::Remote&)>& edit);
 
 }  // namespace drumlin::minio

@@ -70,13 +70,15 @@ Result<std::string> list_tiers(AdminCall& call) {
 }
 
 Result<std::string> edit_tier(AdminCall& call) {
-  DRUMLIN_ASSIGN(Remote tier, find_remote(call, call.name_in_path, Remote::Kind::kTier));
   DRUMLIN_ASSIGN(const auto keys, remote_request_in(call.body));
   DRUMLIN_TRY(refuse_roles(keys));
-  tier.role.clear();
-  tier.user = member_text(keys, "access");
-  tier.secret = member_text(keys, "secret");
-  return change_tier(call, store::ChangeRemote::Task::kPut, std::move(tier));
+  const auto edit = [&](Remote& tier) {
+    tier.role.clear();
+    tier.user = member_text(keys, "access");
+    tier.secret = member_text(keys, "secret");
+  };
+  DRUMLIN_TRY(edit_remote(call, call.name_in_path, Remote::Kind::kTier, edit));
+  return std::string();
 }
 
 Result<std::string> check_tier(AdminCall& call) {

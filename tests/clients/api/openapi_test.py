@@ -186,6 +186,9 @@ class OpenApiTest(WorldTest):
         self.assertIn(b"comes twice", self.expect(400, "putRemote", twice, remote="COLD", no_check=True).body)
         self.expect(200, "putRemote", tier, remote="COLD", no_check=True)
         self.expect(409, "putRemote", tier, remote="COLD", only_new=True)
+        version = self.expect(200, "getRemote", remote="COLD").json()["version"]
+        for status, name in ((200, "COLD"), (409, "COLD"), (404, "GONE")):
+            self.expect(status, "putRemote", tier | {"tenants": ["*"]}, remote=name, if_version=version)
         broker = {"kind": "nats", "urls": ["nats://127.0.0.1:1"], "topic": "s", "plain": True, "tenants": ["*"]}
         self.expect(200, "putRemote", broker, remote="events", no_check=True)
         for operation, status in (("listRemotes", 200), ("getRemote", 200), ("checkRemote", 400), ("pauseRemote", 200),

@@ -135,16 +135,19 @@ int run_admin_remote_put(const Settings& settings, const RemoteCommand& command,
   return run_steps([&](Runtime& runtime) -> Status {
     const std::string path = path_of_remote(command.name);
     json::object wanted;
+    std::string condition;
     if (!adds) {
       DRUMLIN_ASSIGN(const schema::Remote now,
                      get_remote(runtime, settings, command.name, command.of_tier));
       if (!now.settings) return wrong_flags("the remote does not exist: add it");
       wanted = now.settings->as_object();
+      // The request replaces all settings, and must not undo the change of another.
+      if (now.version) condition = "&if-version=" + *now.version;
     }
     DRUMLIN_TRY(take_flags(command, wanted));
     if (adds) take_keys_from_environment(wanted);
     const std::string target =
-        fmt::format("{}?only-new={}&no-check={}", path, adds, command.no_check);
+        fmt::format("{}?only-new={}&no-check={}{}", path, adds, command.no_check, condition);
     DRUMLIN_ASSIGN(const schema::RemoteChange done,
                    ask_node(runtime, settings, "PUT", target, json::serialize(wanted)));
     fmt::print("{} {} {}\n", command.of_tier ? "tier" : "remote", command.name, done.outcome);
