@@ -279,11 +279,11 @@ Status authorize(const Principal& who, Action action, const Resource& on, const 
   if (action.name().starts_with(kOfNodes)) {
     return needs_no_policy(who, action) ? Status() : denied(who, action, on, "it is not root");
   }
-  if (action.name().starts_with(kAdminPrefix)) return may_administer(who, action, on, in);
   // They hold secrets, so no policy opens them, not even that of a session of root.
   if (on.bucket.starts_with(kInternalNamespaces) && (!who.is_root() || who.rights)) {
     return denied(who, action, on, "the cluster uses this namespace itself");
   }
+  if (action.name().starts_with(kAdminPrefix)) return may_administer(who, action, on, in);
   if (!on.owner) {
     const auto owner = owner_filter(who, in);
     if (!owner.ok()) return denied(who, action, on, owner.status().message());

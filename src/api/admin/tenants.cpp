@@ -199,6 +199,12 @@ Result<Response> change_quota(const AdminCall& call) {
   if (holders.size() != 1 || holders[0].second.empty() || shard::is_namespace(holders[0].second))
     return call.bad_request("name exactly one of bucket, namespace, user and tenant");
   const auto& [kind, given] = holders[0];
+  // Root can still remove one that an earlier release has accepted.
+  if (kind == "namespace" && shard::is_internal(shard::bucket_of_namespace(given)) &&
+      call.exchange.head().method != "DELETE") {
+    return call.bad_request(
+        "namespaces that begin with a dot belong to the cluster, and have no quota");
+  }
   DRUMLIN_ASSIGN(const auto name, kind == "user" ? TenantScope(call).resolve(given) : given);
   const auto change = [&] {
     if (kind == "user" || kind == "tenant")

@@ -9,7 +9,7 @@ import unittest
 import botocore.exceptions
 from support.api import Json, call_api, eventually
 from support.quotas import MIB, WithQuotas
-from support.tenants import User, unique
+from support.tenants import User, allow, unique
 from support.users import Client
 from support.world import needs_large_bodies
 
@@ -204,6 +204,14 @@ class Storage(WithQuotas):
         for flags in (["--bytes", "1"], ["--bucket", self.name], ["--bucket", self.name, "--bytes", "much"]):
             self.drumlin(None, "admin", "quota", "set", *flags, code=2)
         self.assertEqual(self.row("bucket", self.name)["quota"], {})
+
+    def test_the_clusters_own_namespaces_get_no_quota(self) -> None:
+        self.mine.put_object(Bucket=self.name, Key="k", Body=b"x", ServerSideEncryption="AES256")
+        manager = self.new_user(unique("manager"), allow("admin:ManageQuotas"))
+        for caller in (manager, None):
+            self.expect(400, caller, "PUT", "/v1/quotas?namespace=.keys&objects=1000")
+        self.expect(403, manager, "DELETE", "/v1/quotas?namespace=.keys")
+        self.expect(204, None, "DELETE", "/v1/quotas?namespace=.keys")
 
     def test_a_user_sees_its_own_usage(self) -> None:
         self.put("k", 5)
