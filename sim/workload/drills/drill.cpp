@@ -18,7 +18,8 @@ void carry_out(Drill drill, DrillOperator& client) {
       return services_drill(client);
     case Drill::kCommands:
       refusals_drill(client);
-      return commands_drill(client);
+      commands_drill(client);
+      return quotas_drill(client);
     case Drill::kSecrets:
       return secrets_drill(client);
     case Drill::kPorts:

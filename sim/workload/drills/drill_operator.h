@@ -77,6 +77,7 @@ class DrillOperator {
 void audit_drill(DrillOperator& client);
 void services_drill(DrillOperator& client);
 void commands_drill(DrillOperator& client);
+void quotas_drill(DrillOperator& client);
 void refusals_drill(DrillOperator& client);
 void secrets_drill(DrillOperator& client);
 void ports_drill(DrillOperator& client);
