@@ -23,6 +23,8 @@ constexpr Duration kIssueTimeTolerance = 1s;
 constexpr Duration kUseNoticeInterval = 30s;
 // After this, a new group that a token's claims name takes effect.
 constexpr Duration kBearerRemembered = 5s;
+// How long root's new key waits for the table of users on a node that has just started.
+constexpr Duration kNamesakeTimeout = 1s;
 constexpr std::string_view kTemporaryKeyPrefix = "DT";
 constexpr size_t kTemporaryKeyLetters = 18;
 constexpr std::string_view kTemporaryKeyAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -121,9 +123,14 @@ bool Authenticator::is_from_a_false_step(const auth::Session& session) const {
 Result<Authenticator::Key> Authenticator::find_lasting_key(std::string_view access_key,
                                                            Instant deadline) {
   if (access_key == root_->all().front().access_key) return root_keys_.front();
+  if (access_key != root_->all().back().access_key) return find_key_of_user(access_key, deadline);
+  // A user who already has the name of root's new key is not locked out. Otherwise root must not
+  // wait for shard 0, which may have no leader.
+  const std::optional<bool> is_taken = root_->new_name_is_taken();
+  if (is_taken && !*is_taken) return root_keys_.back();
+  if (!is_taken) deadline = std::min(deadline, after(runtime_.clock(), kNamesakeTimeout));
   Result<Key> key = find_key_of_user(access_key, deadline);
-  // A user who already has the name of root's new key is not locked out.
-  if (!key.ok() && access_key == root_->all().back().access_key) return root_keys_.back();
+  if (!key.ok()) return root_keys_.back();
   return key;
 }
 

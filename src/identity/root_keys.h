@@ -2,6 +2,7 @@
 // (decision 86). For all reactors.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,11 +32,17 @@ class RootKeys {
   const std::string& issuing_secret() const { return keys_[issuing()].secret_key; }
   void issue_with_new(bool on) { issues_with_new_.set(on); }
 
+  // Whether a user has a key with the new key's name, as far as this node could find out. nullopt
+  // until its first attempt has ended.
+  std::optional<bool> new_name_is_taken() const { return new_name_is_taken_.get(); }
+  void set_new_name_is_taken(bool taken) { new_name_is_taken_.set(taken); }
+
  private:
   const std::vector<auth::Credentials> keys_;
   const std::string first_access_key_;
   const std::string account_id_;
   Guarded<bool> issues_with_new_;
+  Guarded<std::optional<bool>> new_name_is_taken_;
 };
 
 }  // namespace drumlin::identity

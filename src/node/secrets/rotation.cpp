@@ -27,7 +27,8 @@ void Rotation::follow_root_key() {
     if (access_key == parts_.config.access_key) continue;
     const Instant deadline = after(parts_.runtime.clock(), kUsersTimeout);
     const auto users = store.ask(store::GetUsers{}, store::for_front(deadline));
-    if (users.ok()) new_access_key_is_taken_ = (*users)->key(access_key).has_value();
+    root_keys_->set_new_name_is_taken(users.ok() ? (*users)->key(access_key).has_value()
+                                                 : new_access_key_is_taken());
   } while (parts_.runtime.sleep_for(kRotationInterval, &parts_.failed).ok());
 }
 

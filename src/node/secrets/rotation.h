@@ -28,7 +28,7 @@ class Rotation {
 
   const std::shared_ptr<identity::RootKeys>& root_keys() const { return root_keys_; }
   // Whether a user has a key with the name in auth.new_access_key.
-  bool new_access_key_is_taken() const { return new_access_key_is_taken_; }
+  bool new_access_key_is_taken() const { return root_keys_->new_name_is_taken().value_or(false); }
 
  private:
   void follow_root_key();
@@ -36,7 +36,6 @@ class Rotation {
 
   const Parts parts_;
   const std::shared_ptr<identity::RootKeys> root_keys_;
-  bool new_access_key_is_taken_ = false;
 };
 
 }  // namespace drumlin::node

@@ -440,6 +440,21 @@ class RootSecretOnly(WithRestarts, WithProvider):
             self.ask(200, "GET", "/v1/session", session)
 
 
+class RootKeyInAnOutage(WithRestarts):
+    NODES = 2
+
+    def test_the_new_key_does_not_wait_for_shard_0(self) -> None:
+        first, second = self.world.nodes
+        # A request that waited would outlast the client's patience.
+        self.restart({"auth.new_access_key": NEW_ROOT[0], "auth.new_secret_key": NEW_ROOT[1],
+                      "auth.first_access_key": self.root_key()[0], "limits.request_timeout_ms": "60000"}, first)
+        self.stop(second)
+        self.stop(first)
+        first.start()
+        wait_until("the node answers", lambda: probe(first, "/health/live")[0] == 200)
+        self.assertEqual(send("GET", first.api + "/v1/status", {"Authorization": basic(NEW_ROOT)}).status, 200)
+
+
 class RootAccessKeyOnly(WithRestarts):
     NODES = 1
 
