@@ -2,7 +2,9 @@
 // restart, health must name the next step, and each node must accept exactly the keys that it has.
 #include <fmt/format.h>
 
+#include <optional>
 #include <set>
+#include <span>
 
 #include "node/health/condition.h"
 #include "sim/workload/drills/drill_operator.h"
@@ -24,6 +26,7 @@ class SecretsDrill {
     client_.await([&] { return client_.api(order_[0], "PUT", "/v1/kv/rotated").ok(); },
                   "no namespace");
     first_round();
+    if (order_.size() > 1 && client_.rng.chance(1, 2)) use_both_keys_in_an_outage();
     client_.keys = new_key_;
     second_round();
     forget_settings();
@@ -106,6 +109,28 @@ class SecretsDrill {
       check_key(node, new_key_, true);
       write_and_read(node);
     }
+  }
+
+  // Root's key is for emergencies, so neither may wait for shard 0.
+  void use_both_keys_in_an_outage() {
+    const auto others = std::span(order_).subspan(1);
+    for (const uint32_t node : others)
+      client_.stop(node);
+    client_.pause(1s);  // until the table of users is outdated
+    const auto time_with = [&](const auth::Credentials& key) {
+      client_.keys = key;
+      const Instant asked = client_.world.now();
+      const bool is_served = client_.api(order_[0], "GET", "/v1/status").ok();
+      return is_served ? std::optional(client_.world.now() - asked) : std::nullopt;
+    };
+    const auto with_new = time_with(new_key_);
+    const auto with_old = time_with(old_key_);
+    // A request's timeout is 4 s.
+    client_.require(!with_new || !with_old || *with_new < *with_old + 3s,
+                    "root's new key waits for shard 0");
+    for (const uint32_t node : others)
+      client_.start(node);
+    write_and_read(order_[0]);
   }
 
   void second_round() {
