@@ -55,7 +55,10 @@ Result<Seal> decode(std::string_view bytes) {
 }
 
 EncryptionRequest request_like(const Seal& seal) {
-  return {seal.kind, seal.name, seal.context, seal.has_bucket_key};
+  EncryptionRequest out{seal.kind, seal.name, seal.context, seal.has_bucket_key};
+  // A key server that was added later need not have a key of that name.
+  out.by_ring = seal.wrapper != kByServer;
+  return out;
 }
 
 std::string key_digest(std::string_view customer_key) {

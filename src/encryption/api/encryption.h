@@ -24,6 +24,9 @@ enum class Kind : uint8_t {
   kCustomer = 3,  // SSE-C: by a key that comes with each request
 };
 
+// Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
+inline constexpr std::string_view kByServer = "on the key server";
+
 struct Seal {
   Kind kind = Kind::kRing;
   std::string name;     // kNamed: the key's name, as the client gave it
@@ -48,6 +51,7 @@ struct EncryptionRequest {
   std::optional<bool> has_bucket_key = {};  // for kNamed, also if the bucket chooses that
   std::string customer_key = {};            // kCustomer: 32 bytes
   bool after_default = false;               // applies only if bucket and node have no default
+  bool by_ring = false;                     // kNamed: even if there is a key server
 };
 
 // For a new object that is to be encrypted in the same way. REQUIRES: not kCustomer.

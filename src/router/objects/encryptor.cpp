@@ -16,8 +16,6 @@ namespace {
 
 constexpr std::string_view kOwnKey = shard::kOwnKeyName;  // also its name in seals
 static_assert(kKeysBucket == shard::kOwnKeyBucket);
-// Seal::wrapper if the key server has wrapped the data key. No name in a ring has a blank.
-constexpr std::string_view kByServer = "on the key server";
 constexpr Duration kOwnKeyTimeout = 2s;
 
 std::optional<encryption::BucketDefault> default_of(const shard::BucketRecord& bucket) {
@@ -79,7 +77,7 @@ void Encryptor::forget_own_key() {
 Result<Encryptor::Sealing> Encryptor::begin_on_server(encryption::Seal seal, Instant deadline) {
   if (seal.name.empty()) seal.name = server_->default_key();
   DRUMLIN_ASSIGN(encryption::KeyServer::DataKey key, server_->generate(seal.name, deadline));
-  seal.wrapper = kByServer;
+  seal.wrapper = encryption::kByServer;
   seal.wrapped = std::move(key.wrapped);
   seal.check = encryption::key_check(key.plain);
   return Sealing{std::move(key.plain), encode(seal)};
@@ -142,7 +140,7 @@ Result<Encryptor::Sealing> Encryptor::begin(const shard::BucketRecord& bucket,
   seal.context = wanted.context;
   seal.has_bucket_key = seal.kind == encryption::Kind::kNamed &&
                         requested.has_bucket_key.value_or(usual.has_bucket_key.value_or(false));
-  if (seal.kind == encryption::Kind::kNamed && server_ != nullptr) {
+  if (seal.kind == encryption::Kind::kNamed && server_ != nullptr && !wanted.by_ring) {
     return begin_on_server(std::move(seal), deadline);
   }
   const encryption::Ring& ring = ring_.empty() ? own_ : ring_;
@@ -187,7 +185,7 @@ Status Encryptor::seal(const shard::BucketRecord& bucket,
 
 Result<std::string> Encryptor::open(const encryption::Seal& seal, std::string_view customer_key,
                                     Instant deadline) {
-  if (seal.wrapper == kByServer) return open_on_server(seal, deadline);
+  if (seal.wrapper == encryption::kByServer) return open_on_server(seal, deadline);
   const bool by_customer = seal.kind == encryption::Kind::kCustomer;
   if (by_customer && (customer_key.size() != kAeadKeyBytes ||
                       encryption::key_digest(customer_key) != seal.wrapper)) {

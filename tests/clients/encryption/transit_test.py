@@ -229,11 +229,16 @@ class KeyServerOverTls(WithApi):
         try:
             self.restart_with({name: value for name, value in whole.items() if "transit_" not in name})
             self.put("old")
+            self.put("by-arn", key_id="arn:aws:kms:us-east-1:1:key/abc")
             with self.fails("KMS.NotFoundException.*set encryption.transit_url"):
                 self.read(self.once, "new")
         finally:
             self.restart_with(whole)
         self.assertEqual((self.read(self.alice, "old"), self.read(self.alice, "new")), (b"text", b"text"))
+        self.once.rename_object(Bucket=self.name, Key="renamed", RenameSource="by-arn")
+        self.once.copy_object(Bucket=self.name, Key="renamed", CopySource=f"{self.name}/renamed",
+                              MetadataDirective="REPLACE", ChecksumAlgorithm="SHA256")
+        self.assertEqual(self.read(self.alice, "renamed"), b"text")
 
     def restart_with(self, settings: dict[str, str]) -> None:
         self.world.cluster.stop()
