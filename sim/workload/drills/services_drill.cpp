@@ -32,12 +32,14 @@ class ServicesDrill {
   void run() {
     client_.await([&] { return client_.s3(node_, "PUT", "/vault").ok() || exists(); }, "no bucket");
     write(200, "own", kByRing);
+    write_before_key_server();
     add_services();
     check_setup();
     // A node with a ring still needs the cluster's own key for older objects.
     read("own");
     write(200, "old", kByRing);
     read("old");
+    rename_earlier_object();
     check_key_server();
     check_other_node();
     check_recent_log();
@@ -70,6 +72,26 @@ class ServicesDrill {
   void lacks_key(uint32_t node, const std::string& key) {
     client_.expect_s3(400, node, "GET", "/vault/" + key);
     client_.require(client_.last.code == "KMS.NotFoundException", "a missing key is not named");
+  }
+
+  void write_before_key_server() {
+    http::Headers headers;
+    headers.append("x-amz-server-side-encryption", kByServer);
+    headers.append("x-amz-server-side-encryption-aws-kms-key-id", MockServices::kUnknownKey);
+    client_.expect_s3(200, node_, "PUT", "/vault/earlier", "text", headers);
+  }
+
+  // The object stays with the ring, because the server has no key of its name.
+  void rename_earlier_object() {
+    http::Headers headers;
+    headers.append("x-amz-rename-source", "/vault/earlier");
+    client_.await(
+        [&] {
+          client_.s3(node_, "PUT", "/vault/renamed?renameObject", {}, headers);
+          client_.require(!client_.last.code.starts_with("KMS."), "a rename asks the key server");
+          return client_.s3(node_, "GET", "/vault/renamed").body == "text";
+        },
+        "an object from before the key server cannot be renamed");
   }
 
   void add_services() {
