@@ -82,16 +82,33 @@ Result<store::UserTable::Found> find_service_account(AdminCall& call) {
 }
 
 // Root's service accounts have a user each, so KeyManager cannot see that one creates its sibling.
-Status inherit_expiry_among_roots(const AdminCall& call, identity::KeyChange& wanted) {
+// Returns the expiry of the caller's key if it is one of them. Zero: no bound.
+WallTime latest_expiry_among_roots(const AdminCall& call) {
   const auth::Principal& who = call.access.who;
   const shard::UserRecord* const own = call.table->user(who.user);
   if (own == nullptr || !holds_root_key(*own) || !who.credential) return {};
-  const WallTime latest = who.credential->key_expires;
-  if (latest == WallTime()) return {};
-  const WallTime expires = wanted.expires.value_or(WallTime());
-  if (expires > latest) return {Code::kPermissionDenied, "the key would outlive your own"};
-  if (expires == WallTime()) wanted.expires = latest;
-  return {};
+  return who.credential->key_expires;
+}
+
+Status check_expiry_among_roots(const AdminCall& call, WallTime expires) {
+  const WallTime latest = latest_expiry_among_roots(call);
+  if (latest == WallTime() || (expires != WallTime() && expires <= latest)) return {};
+  return {Code::kPermissionDenied, "the key would outlive your own: use a key that lasts longer"};
+}
+
+Status inherit_expiry_among_roots(const AdminCall& call, identity::KeyChange& wanted) {
+  if (wanted.expires.value_or(WallTime()) == WallTime())
+    wanted.expires = latest_expiry_among_roots(call);
+  return check_expiry_among_roots(call, *wanted.expires);
+}
+
+// The changes that KeyManager::update() bounds among the keys of one user.
+Status check_update_among_roots(const AdminCall& call, const shard::AccessKey& key,
+                                const identity::KeyChange& wanted) {
+  const bool revives = wanted.enabled.value_or(false) && key.state != shard::UserState::kActive;
+  if (!wanted.secret && !wanted.policy && !wanted.expires && !revives) return {};
+  DRUMLIN_TRY(check_expiry_among_roots(call, key.details.expires));
+  return check_expiry_among_roots(call, wanted.expires.value_or(key.details.expires));
 }
 
 Result<identity::KeyChange> change_for(AdminCall& call, const KeyFields& fields, bool of_root) {
@@ -295,6 +312,7 @@ Result<std::string> update_key(AdminCall& call) {
   if (wanted.policy) call.subjects.emplace_back("new policy");
   if (wanted.expires) call.subjects.emplace_back("new expiry");
   if (wanted.enabled) call.subjects.emplace_back(*wanted.enabled ? "enable" : "disable");
+  if (holds_root_key(*found.user)) DRUMLIN_TRY(check_update_among_roots(call, *found.key, wanted));
   DRUMLIN_TRY(keys_of(call).update(found.key->id, wanted));
   return std::string();
 }

@@ -107,6 +107,14 @@ class McKeys(WithKeys):
             self.refused("only for its own user", command)
         self.assertEqual(len(self.expect(200, None, "GET", "/v1/users")["users"]), len(before["users"]))
 
+    def test_a_service_account_of_root_gets_no_sibling_that_outlives_it(self) -> None:
+        lasting = self.create("accesskey create d")
+        alias = self.alias(self.create("accesskey create d --expiry-duration 1h"))
+        sibling = self.create("accesskey create " + alias)
+        self.refused("would outlive your own", f"accesskey edit {alias} {sibling.key[0]} --expiry-duration 48h")
+        self.refused("would outlive your own", f"accesskey edit {alias} {lasting.key[0]} --secret-key {SECRET}")
+        self.admin(f"accesskey edit {alias} {sibling.key[0]} --expiry-duration 30m")
+
     def test_a_new_secret_ends_all_that_came_from_the_key(self) -> None:
         name = unique("user")
         self.admin(f"user add d {name} {SECRET}")
