@@ -174,12 +174,13 @@ export function startCopy(relocation, time) {
 /**
  * Throws if the move is impossible.
  * @param {Relocation} relocation
- * @param {string | undefined} versioning of the source's bucket
+ * @param {string | undefined} versioning of the source's bucket, if the user may read it
  */
 export function startMove(relocation, versioning) {
   refuseOverlap(relocation);
   // A renamed version keeps its date, so the bucket's past would show it under its new name.
-  const renames = relocation.from === relocation.to && versioning !== "Enabled";
+  const mayKeepVersions = versioning === undefined || versioning === "Enabled";
+  const renames = relocation.from === relocation.to && !mayKeepVersions;
   const perform = renames ? renameObject : moveObject;
   startRelocation(relocation, { action: "Move", verb: "moved" }, perform);
 }

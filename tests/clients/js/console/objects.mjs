@@ -383,6 +383,8 @@ export async function limitedToFolders({ newTab, given: { bucket, accessKey, sec
 
   await tab.go(`buckets/${bucket}?prefix=home/`);
   await tab.arrive("dana");
+  // The user cannot tell whether the bucket keeps versions, so the console must copy and delete.
+  await tab.page.route(/renameObject/, (route) => route.fulfill({ status: 400 }));
   await tab.perform("Rename home/dana/rules", { "New name": "mine" });
   await seeNames(tab, ["mine"]);
   await ask("renamed");
