@@ -133,6 +133,7 @@ class BodyFiles {
                  const Source& source);
   Status seal(Entry& entry, const FileId& id, const Content& content);
   Status unlink(Entry& entry, const DrivePtr& drive, const DeletionProof& proof);
+  Status refuse_shared(const Listed& file, const DriveEntry& other);
 
   Runtime& runtime_;
   observe::Observer observer_;
@@ -143,6 +144,7 @@ class BodyFiles {
   std::map<FileId, std::shared_ptr<Entry>> entries_;  // files that are partial or in use
   std::set<FileId> damaged_;
   bool duplicates_seen_ = false;
+  bool sharing_logged_ = false;
   Instant next_warning_{};
   observe::Counter& finished_;
 };

@@ -1,6 +1,7 @@
 // Creating, replacing and removing body files.
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "base/concurrency/no_yield.h"
 #include "drives/body_files.h"
@@ -14,6 +15,21 @@ constexpr int kMaxMoves = 3;
 
 // Far above the largest body, and low enough that no offset overflows.
 constexpr uint64_t kMaxFileBytes = uint64_t{1} << 44;
+
+Result<FileIdentity> identity_of(const DrivePtr& drive, const FileId& id) {
+  return run_on(drive, [id](BlockingDisk& disk) -> Result<FileIdentity> {
+    DRUMLIN_ASSIGN(const auto file, disk.open(id.path(), OpenMode::kRead));
+    return file->identity();
+  });
+}
+
+// Empty if the two drives have different files of this name.
+Result<std::optional<FileIdentity>> shared_file(const FileId& id, const DrivePtr& one,
+                                                const DrivePtr& other) {
+  DRUMLIN_ASSIGN(const FileIdentity first, identity_of(one, id));
+  DRUMLIN_ASSIGN(const FileIdentity second, identity_of(other, id));
+  return first.is_same(second) ? std::optional(first) : std::nullopt;
+}
 
 }  // namespace
 
@@ -316,8 +332,10 @@ Status BodyFiles::rewrite(Entry& entry, const FileId& id, const Content& content
   const DrivePtr drive = entry.partial->drive;
   Status sealed = seal(entry, id, content);
   const auto proof = decide(id, sealed.ok() ? Testimony::kStored : Testimony::kUnknown).proof;
-  // A file that stays is a duplicate, which upkeep removes.
-  if (proof && former.reader != nullptr && former.drive != drive)
+  if (!proof || former.reader == nullptr || former.drive == drive) return sealed;
+  // The former name may lead to the new file by a link. Any other file that stays is a duplicate,
+  // which upkeep removes.
+  if (const auto shared = shared_file(id, former.drive, drive); shared.ok() && !shared->has_value())
     unlink(entry, former.drive, *proof).ignore();
   return sealed;
 }
@@ -388,6 +406,18 @@ void BodyFiles::close_partial(const FileId& id) {
   partial->file.reset();
 }
 
+Status BodyFiles::refuse_shared(const Listed& file, const DriveEntry& other) {
+  constexpr std::string_view kWhy =
+      "two drives reach the same body file: stop the node, and remove the link or mount between "
+      "them";
+  if (!std::exchange(sharing_logged_, true)) {
+    observer_.log.error(
+        "drives", kWhy,
+        {{"drive", file.drive->path}, {"other", other.path}, {"file", file.id.path()}});
+  }
+  return {Code::kFailedPrecondition, std::string(kWhy)};
+}
+
 Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
                             const std::vector<FileId>& siblings) {
   const FileId& id = file.id;
@@ -399,9 +429,23 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
   const Mutex::Guard guard(entry->changing);
   (void)entry->writes.wait();
   DRUMLIN_ASSIGN(const OpenBodyFile leaving, open_on(file.drive, id));
-  if (const Result<OpenBodyFile> other = open(id, file.drive); other.ok()) {
+  const Result<OpenBodyFile> other = open(id, file.drive);
+  std::optional<FileIdentity> shared;
+  if (other.ok()) {
+    DRUMLIN_ASSIGN(shared, shared_file(id, file.drive, other->drive));
+  }
+  // A file is no witness for itself. Hard links become separate files when one is written again.
+  if (shared && shared->names == 1) return refuse_shared(file, *other->drive);
+  if (other.ok() && !shared) {
     const std::optional<Trailer>& trailer = leaving.reader->trailer();
     const bool same = !trailer || other->reader->trailer() == trailer;
+    if (same) {
+      const auto sync = [reader = other->reader](BlockingDisk& /*disk*/) {
+        return reader->sync_and_drop_cache();
+      };
+      DRUMLIN_TRY(
+          drives_.judge(other->drive, run_on(other->drive, sync, DriveQueue::Length::kLong)));
+    }
     const bool intact =
         same && verify(id, *other, [](uint64_t /*bytes*/) { return Status(); }).ok();
     if (const auto proof = decide(id, intact ? Testimony::kStored : Testimony::kUnknown).proof) {
@@ -413,7 +457,7 @@ Status BodyFiles::move_away(const Listed& file, const Throttle& throttle,
       return {};
     }
   }
-  if (!drives_.is_leaving(*file.drive))
+  if (!shared && !drives_.is_leaving(*file.drive))
     return {Code::kCorrupt, "no other drive has the file intact"};
   if (!leaving.reader->trailer()) return {Code::kCorrupt, "the trailer is damaged"};
   if (entry->partial && entry->partial->drive == file.drive) discard(*entry);

@@ -10,7 +10,7 @@
 //   copy of a shard that has left      a majority of the shard's voters
 //   fragment                           a majority of the voters; for a stray, the leader and then
 //                                      its slot's holder, whose fragment is read back
-//   file that another drive has too    that drive, after the whole file was read there
+//   file that another drive has too    that drive, after its own file was synced and read whole
 //   copy of a history that is given up the operator
 //
 // A partial file needs no witness, because it never counts as stored. It goes when its body is

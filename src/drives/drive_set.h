@@ -164,6 +164,7 @@ class DriveSet {
   Status check_recorded() const;
   Result<Mounted> mount(const std::string& path);
   Status attach(const std::string& path, Accept accept, const CheckFiles& adopt = {});
+  Status check_separate(const Mounted& mounted, const std::string& path);
   Status label(Mounted& mounted, const std::string& path);
   Status take_over(Mounted& mounted, const std::string& path, const CheckFiles& check);
   Status attach_failed(const DrivePtr& drive, const CheckFiles& adopt);

@@ -40,6 +40,22 @@ Status check_writable(DriveQueue& drive, const std::string& path) {
   return written.with_context(path + " cannot be written");
 }
 
+// The folder of body files and its directories, as far as they can be listed.
+std::vector<FileIdentity> body_directories(BlockingDisk& disk) {
+  std::vector<FileIdentity> out;
+  const auto top = disk.list("");
+  if (!top.ok()) return out;
+  const auto folder = std::ranges::find(*top, kBodyDirectory, &DirEntry::name);
+  if (folder == top->end() || folder->identity.inode == 0) return out;
+  out.push_back(folder->identity);
+  const auto shards = disk.list(kBodyDirectory);
+  if (!shards.ok()) return out;
+  for (const DirEntry& shard : *shards) {
+    if (shard.is_directory) out.push_back(shard.identity);
+  }
+  return out;
+}
+
 }  // namespace
 
 // A directory, and what it holds.
@@ -48,12 +64,14 @@ struct DriveSet::Mounted {
   uint64_t file_system = 0;
   DiskSpace space;
   std::optional<Label> label;
+  std::vector<FileIdentity> directories;  // of body files
   // If it has no label:
   bool has_bodies = false;
   std::string other_file;  // one that no drive has
 
   Status read(BlockingDisk& disk) {
     DRUMLIN_ASSIGN(space, disk.space());
+    directories = body_directories(disk);
     const Result<std::string> text = read_small_file(disk, kLabelFile);
     if (!text.is(Code::kNotFound)) {
       DRUMLIN_TRY(text.status());
@@ -232,11 +250,36 @@ Status DriveSet::take_over(Mounted& mounted, const std::string& path, const Chec
   return {};
 }
 
+// Two drives that share a directory would each take its files for duplicates, or for leftovers.
+// Further drives may be attached while this yields.
+Status DriveSet::check_separate(const Mounted& mounted, const std::string& path) {
+  if (mounted.directories.empty()) return {};
+  for (std::vector<DrivePtr> checked;;) {
+    const auto next = std::ranges::find_if(drives_, [&](const DrivePtr& drive) {
+      return drive->usable() && !std::ranges::contains(checked, drive);
+    });
+    if (next == drives_.end()) return {};
+    const DrivePtr drive = checked.emplace_back(*next);
+    const std::shared_ptr<DriveQueue> queue = drive->queue;
+    const auto theirs = queue->run([](BlockingDisk& disk) -> Result<std::vector<FileIdentity>> {
+      return body_directories(disk);
+    });
+    if (!theirs.ok() || std::ranges::find_first_of(*theirs, mounted.directories,
+                                                   &FileIdentity::is_same) == theirs->end())
+      continue;
+    return refusal(fmt::format(
+        "{0}/{2} and {1}/{2} share a directory: stop the node, remove the link or mount between "
+        "them, start it, and add the drive then",
+        drive->is_system() ? runtime_.disk().root() : drive->path, path, kBodyDirectory));
+  }
+}
+
 // Uses the drive that this directory is.
 Status DriveSet::attach(const std::string& path, Accept accept, const CheckFiles& adopt) {
   if (!queue_at_[path].expired())
     return {Code::kUnavailable, path + " is busy, or does not respond"};
   Result<Mounted> found_there = mount(path);
+  if (found_there.ok()) DRUMLIN_TRY(check_separate(*found_there, path));
   const bool has_label = found_there.ok() && found_there->label;
   for (const DrivePtr& drive : drives_) {
     if (drive->path != path) continue;

@@ -59,6 +59,12 @@ Result<Blob> read_checked(BlockingFile& file, const StoredChunk& chunk, uint64_t
   return all.share(all.view().substr(first - from, end - first));
 }
 
+Status FileReader::sync_and_drop_cache() const {
+  DRUMLIN_TRY(file_->sync());
+  file_->drop_cache().ignore();  // the sync has succeeded, so the cache is hardly in doubt
+  return {};
+}
+
 Result<std::shared_ptr<const FileReader>> FileReader::open(BlockingDisk& disk, const FileId& id) {
   DRUMLIN_ASSIGN(std::shared_ptr<BlockingFile> file, disk.open(id.path(), OpenMode::kRead));
   DRUMLIN_ASSIGN(const uint64_t size, file->size());

@@ -34,6 +34,11 @@ class FileReader {
   Result<Blob> read_expected(uint64_t offset, uint32_t size, uint32_t crc,
                              const BufferPool& buffers) const;
 
+  Result<FileIdentity> identity() const { return file_->identity(); }
+  // For a file that another program may have written. Afterwards it is durable, and reads see what
+  // the device has.
+  Status sync_and_drop_cache() const;
+
  private:
   const std::shared_ptr<BlockingFile> file_;
   const std::optional<Trailer> trailer_;

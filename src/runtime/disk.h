@@ -36,11 +36,23 @@ enum class OpenMode : unsigned char {
   kCreateNew,  // read and write; kAlreadyExists if there
 };
 
+// Tells whether two paths lead to one file or directory, as by a link or a second mount.
+struct FileIdentity {
+  uint64_t device = 0;
+  uint64_t inode = 0;  // 0: not known
+  uint64_t names = 1;  // its hard links
+
+  bool is_same(const FileIdentity& other) const {
+    return inode != 0 && inode == other.inode && device == other.device;
+  }
+};
+
 struct DirEntry {
   std::string name;
   bool is_directory = false;
   uint64_t size_bytes = 0;
   bool readable = true;  // false: its owner and mode forbid this process to read it
+  FileIdentity identity = {};
 };
 
 // Of the file system below the data directory.
@@ -69,6 +81,7 @@ class FileCalls {
   // Reserves space up to `size` and extends the file to it; the new bytes read as zeros.
   virtual Status preallocate(uint64_t size) = 0;
   virtual Result<uint64_t> size() = 0;
+  virtual Result<FileIdentity> identity() { return FileIdentity(); }
   // What the page cache holds of this file and takes for clean is forgotten: later reads see what the disk
   // holds. After a sync that failed in an earlier life of the process the two may differ.
   virtual Status drop_cache() = 0;

@@ -104,6 +104,21 @@ TEST_F(DriveSetTest, AShortDuplicateGoesOnceAnyListingHasFoundIt) {
   });
 }
 
+// As when a folder was copied just before its drive is added.
+TEST_F(DriveSetTest, AFileStaysUntilItsDuplicateIsSynced) {
+  run({}, [&] {
+    store_bodies(1, 2);
+    device("/a");
+    ASSERT_TRUE(set->add("/a").ok());
+    const std::string name = id_of(1).path();
+    device("/a").memory.files[name] = std::make_shared<std::string>(*device("").memory.files[name]);
+    device("/a").memory.sync = Status(Code::kIo, "the bytes were only in the cache");
+    wait(10s);
+    EXPECT_EQ(device("").body_files(), 1U);
+    EXPECT_EQ(state_of("/a"), "failed");
+  });
+}
+
 TEST_F(DriveSetTest, OfTwoDuplicatesTheIntactOneStays) {
   run(both, [&] { store_bodies(1, 21); });
   for (const auto& [from, to] : {std::pair("/a", "/b"), std::pair("/b", "/a")}) {

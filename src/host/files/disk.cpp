@@ -44,6 +44,9 @@ class PosixFile final : public File {
     return pool_.ask([&] { return file_->preallocate(size); });
   }
   Result<uint64_t> size() override { return file_->size(); }  // in memory for an open file
+  Result<FileIdentity> identity() override {
+    return pool_.ask([&] { return file_->identity(); });
+  }
   Status drop_cache() override {
     return pool_.ask([&] { return file_->drop_cache(); });
   }

@@ -67,6 +67,10 @@ Status never_again(Status failed) {
   return failed.is(Code::kNoSpace) ? Status(Code::kIo, failed.message()) : failed;
 }
 
+FileIdentity identity_in(const struct stat& info) {
+  return {info.st_dev, info.st_ino, info.st_nlink};
+}
+
 struct CloseDir {
   void operator()(DIR* dir) const { ::closedir(dir); }
 };
@@ -206,6 +210,12 @@ Result<uint64_t> BlockingPosixFile::size() {
   return static_cast<uint64_t>(info.st_size);
 }
 
+Result<FileIdentity> BlockingPosixFile::identity() {
+  struct stat info {};
+  if (::fstat(fd_.get(), &info) != 0) return error("stat", errno);
+  return identity_in(info);
+}
+
 Status BlockingPosixFile::drop_cache() {
   const int r = ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED);
   return r == 0 ? Status() : error("drop the cache of", r);
@@ -324,7 +334,8 @@ Result<std::vector<DirEntry>> BlockingPosixDisk::list(std::string_view path) {
                           ::faccessat(borrowed, found->d_name, R_OK, AT_EACCESS) == 0 ||
                           errno != EACCES;
     entries.push_back({std::string(name), is_directory,
-                       is_directory ? 0 : static_cast<uint64_t>(info.st_size), readable});
+                       is_directory ? 0 : static_cast<uint64_t>(info.st_size), readable,
+                       identity_in(info)});
   }
   std::sort(entries.begin(), entries.end(),
             [](const DirEntry& a, const DirEntry& b) { return a.name < b.name; });

@@ -29,6 +29,7 @@ class BlockingPosixFile final : public BlockingFile {
   Status truncate(uint64_t size) override;
   Status preallocate(uint64_t size) override;
   Result<uint64_t> size() override;
+  Result<FileIdentity> identity() override;
   Status drop_cache() override;
   void allow_read_ahead(bool allowed) override;
 

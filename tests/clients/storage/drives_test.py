@@ -155,6 +155,42 @@ class Commands(WithDrives):
         self.read_all()
         self.done()
 
+    def test_a_folder_that_the_data_directory_links_to_is_not_adopted(self) -> None:
+        node = self.start_nodes(1, 0)
+        self.stop(node)
+        drive, folder = tempfile.mkdtemp(dir=self.world.directory), pathlib.Path(node.data, "large")
+        folder.symlink_to(shutil.move(folder, drive))
+        self.start_again(node)
+        self.expect_refusal("share a directory", "add", "--adopt", drive)
+        self.read_all()
+        self.stop(node)
+        folder.unlink()
+        self.start_again(node)
+        admin(node, "drive", "add", "--adopt", drive)
+        self.read_all()
+        self.done()
+
+    def test_a_file_that_two_drives_reach_is_not_its_own_duplicate(self) -> None:
+        node = self.start_nodes(1, 1)
+        folder = pathlib.Path(node.data, "large")
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.symlink_to(pathlib.Path(node.drives[0], "large"))
+        admin(node, "drive", "add", node.drives[0])  # makes the node look for misplaced files
+        wait_until("the node has judged the files", lambda: "reach the same body file" in node.log_tail(100)
+                   or len(body_files(*node.drives)) < len(SIZES))
+        self.assertEqual(len(body_files(*node.drives)), len(SIZES))
+        self.read_all()
+        self.done()
+
+    def test_hard_links_are_adopted_like_copies(self) -> None:
+        node = self.start_nodes(1, 0)
+        drive = tempfile.mkdtemp(dir=self.world.directory)
+        shutil.copytree(f"{node.data}/large", f"{drive}/large", copy_function=os.link)
+        admin(node, "drive", "add", "--adopt", drive)
+        wait_until("the files leave the data directory", lambda: not body_files(node.data))
+        self.read_all()
+        self.done()
+
     def test_drives_may_swap_their_paths(self) -> None:
         node = self.start_nodes(1, 2)
         one, two = node.drives
