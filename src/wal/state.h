@@ -66,7 +66,8 @@ struct Wal::State {
   Status write_at_end(const BatchPlan& plan, Lsn lsn, bool then_sync);
   void put(const BatchPlan& plan, Lsn lsn);
   void grow(uint64_t end);
-  bool rotate(Lsn first);
+  Status leave_linked_tail();
+  bool rotate(Lsn first, bool only_with_room = false);
   template <typename Attempt>
   auto until_it_fits(const Attempt& attempt) -> decltype(attempt());
   void weigh(const Record& record, uint64_t batch_bytes);

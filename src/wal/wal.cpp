@@ -62,6 +62,7 @@ Result<std::unique_ptr<Wal>> Wal::open(Runtime& runtime, observe::Observer obser
   state->base = found.base;
   state->uncovered = found.uncovered;
   state->written_bytes = found.bytes;
+  DRUMLIN_TRY(state->leave_linked_tail());
   // From here on damage to what was found is known as damage.
   if (state->uncovered) state->write({});
   state->running = true;
@@ -397,8 +398,20 @@ void Wal::State::weigh(const Record& record, uint64_t batch_bytes) {
   recent_large /= 2;
 }
 
+// A file that was lent has a second name. If an operator copies its former state back over that
+// name, it loses all that was appended since. Only a full disk makes the log go on in such a file,
+// because the node must write in order to free space.
+Status Wal::State::leave_linked_tail() {
+  DRUMLIN_ASSIGN(const FileIdentity identity, tail->identity());
+  if (identity.names <= 1 || tail_bytes <= kFileHeaderBytes) return {};
+  runtime.probe("wal.linked_tail_left");
+  if (rotate(last + 1, /*only_with_room=*/true)) return {};
+  // The file that was begun must not return after a crash, when the log has passed its number.
+  return runtime.disk().sync_dir(files.directory());
+}
+
 // False if there is no room for another file, and nobody waits for it any more.
-bool Wal::State::rotate(Lsn first) {
+bool Wal::State::rotate(Lsn first, bool only_with_room) {
   DRUMLIN_CHECK_EQ(durable + 1, first);
   sync();  // a file that has a successor is on the disk
   if (tail_size > tail_bytes) {
@@ -406,7 +419,7 @@ bool Wal::State::rotate(Lsn first) {
     must(tail->sync(), "cannot sync");
   }
   Result<Files::Made> made = until_it_fits([&] { return files.create(first); });
-  if (full) return false;
+  if (full || (only_with_room && made.is(Code::kNoSpace))) return false;
   if (!made.ok()) must(made.status(), "cannot make the file after");
   must(files.note_newest(), "cannot note the file after");
   tail = std::move(made->file);

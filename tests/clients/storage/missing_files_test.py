@@ -88,6 +88,23 @@ class OneNode(WithMissingFiles):
     def test_the_same_with_a_file_for_each_body(self) -> None:
         self.lose_and_return("file", restarts=False)
 
+    def test_segments_that_are_copied_back_in_place_do_not_shorten_the_log(self) -> None:
+        (node,) = self.begin(1)
+        while not any(path.stat().st_nlink > 1 for path in self.files(node, "segments")):
+            self.assertLess(len(self.objects), 300, "the log lends no file")
+            self.put(1024 * KIB)
+        self.stop(node)
+        saved = shutil.copytree(f"{node.data}/segments", f"{node.data}-saved")
+        self.start_again(node)
+        self.put(*(KIB,) * 5)
+        node.kill()
+        log = {path: path.read_bytes() for path in self.files(node, "wal")}
+        shutil.copytree(saved, f"{node.data}/segments", dirs_exist_ok=True)
+        self.assertTrue(all(path.read_bytes().startswith(was) for path, was in log.items()), "the log has changed")
+        self.start_again(node)
+        self.read_all()
+        self.done()
+
     def test_the_fault_ends_when_the_lost_objects_are_deleted(self) -> None:
         (node,) = self.begin(1)
         self.stop(node)
