@@ -1,7 +1,7 @@
 // Segments keep bodies in files of the log, by a second name. Reusing such a file
 // destroys them, which shows only if no other replica repairs them first. Violation:
 //
-//   reuse  a file of the log becomes a spare while it has another name
+//   reuse  a file of the log becomes a spare while it has another name, or grows after a start
 #pragma once
 
 #include "sim/cluster/cluster.h"

@@ -156,6 +156,10 @@ class SimFile final : public Face::FileFace {
   Result<uint64_t> size() override {
     return call({IoKind::kSize, path_}, [&]() -> Result<uint64_t> { return inode_->file.size(); });
   }
+  // No two paths of a simulated machine lead to one directory, so only the names matter.
+  Result<FileIdentity> identity() override {
+    return FileIdentity{.names = inode_->linked ? 2U : 1U};
+  }
   Status drop_cache() override {
     return call({IoKind::kDropCache, path_}, [&] {
       if (inode_->file.drop_cache()) target_.process.probe("disk.cache_differed");
