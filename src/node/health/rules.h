@@ -50,8 +50,9 @@ inline constexpr const char* kNextForLostFragments =
     "`drumlin admin drive add --adopt`; wipe none of them. If there are none, upload again or "
     "delete the objects that `drumlin admin verify` names";
 inline constexpr const char* kNextForMissingFiles =
-    "if the files still exist elsewhere, copy them back; the node may keep running. Otherwise keep "
-    "all nodes running: `drumlin admin repair` fetches their bodies, or names the lost objects";
+    "if the files still exist elsewhere, copy them back, but overwrite no other file; the node may "
+    "keep running. Otherwise keep all nodes running: `drumlin admin repair` fetches their bodies, "
+    "or names the lost objects";
 inline constexpr const char* kNextForUnreadableFiles =
     "give the files and their directories to the user that runs the node, with `chown -R`; then "
     "run `drumlin admin verify`";

@@ -2,13 +2,16 @@
 
 import os
 import pathlib
+import re
 import shutil
+import signal
+import subprocess
 import unittest
 
 import botocore.exceptions
 from support.files import KIB, QUICK, WithFiles
 from support.health import conditions
-from support.world import World, cluster
+from support.world import ROOT, World, cluster
 
 from growing import admin, wait_until  # isort: skip
 
@@ -102,6 +105,30 @@ class OneNode(WithMissingFiles):
         shutil.copytree(saved, f"{node.data}/segments", dirs_exist_ok=True)
         self.assertTrue(all(path.read_bytes().startswith(was) for path, was in log.items()), "the log has changed")
         self.start_again(node)
+        self.read_all()
+        self.done()
+
+    def test_the_command_of_the_manual_keeps_what_is_newer_than_a_copy_of_the_running_node(self) -> None:
+        (node,) = self.begin(1)
+        self.put(2048 * KIB)
+        self.stop(node)
+        lost = self.files(node, "segments")
+        self.start_again(node)
+        self.put(4 * KIB)
+        wait_until("a new segment has begun", lambda: self.files(node, "segments") != lost)
+        node.signal(signal.SIGSTOP)
+        saved = shutil.copytree(node.data, f"{node.data}-saved")
+        node.signal(signal.SIGCONT)
+        self.put(*(4 * KIB,) * 5)
+        self.stop(node)
+        os.truncate(lost[0], lost[0].stat().st_size // 2)
+        shutil.rmtree(f"{node.data}/large")
+        self.start_again(node)
+        self.assert_not_approved(node, f"missing or too short: {lost[0]}")
+        page = pathlib.Path(ROOT, "docs", "TROUBLESHOOTING.md").read_text(encoding="utf-8")
+        (command,) = re.findall(r"^    sudo (env -C SAVED .*?)\n\n", page, re.MULTILINE | re.DOTALL)
+        subprocess.run(["sh", "-c", command.replace("SAVED", saved).replace("DATA", node.data)], check=True)
+        admin(node, "verify", "--deep")
         self.read_all()
         self.done()
 
