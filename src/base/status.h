@@ -59,6 +59,7 @@ enum class Reason : unsigned char {
   kDriveAway,            // kUnavailable: a drive that may have the file cannot be asked
   kTooFewFragments,      // kUnavailable, kCorrupt: a body is unreadable; clients may see why
   kDeletesPending,       // kFailedPrecondition: an empty bucket has deletes to replicate
+  kForbiddenPath,  // kPermissionDenied: an owner or a mode forbids it, and nothing was changed
 };
 
 // Only the test for success is inline. Thousands of places make, copy and destroy a Status, and

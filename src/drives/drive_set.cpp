@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/concurrency/no_yield.h"
 #include "base/hash/digest.h"
+#include "runtime/forbidden_directories.h"
 
 namespace drumlin::drives {
 namespace {
@@ -47,6 +48,12 @@ State DriveEntry::state() const {
   if (queue == nullptr) return State::kMissing;
   if (queue->unresponsive()) return State::kStalled;
   return recorded == TableRow::State::kDraining ? State::kDraining : State::kActive;
+}
+
+bool DriveEntry::forbids_files_of(uint32_t shard) const {
+  return std::ranges::any_of(forbidden_directories, [shard](const std::string& directory) {
+    return directory.empty() || directory == kBodyDirectory || directory == directory_of(shard);
+  });
 }
 
 std::string_view name_of(State state) {
@@ -113,6 +120,8 @@ Result<DrivePtr> DriveSet::choose(const FileId& id, uint64_t bytes,
     return Status(Code::kNoSpace,
                   "the drives of node " + std::to_string(options_.node) + " are full");
   }
+  const auto forbids = [&](const DrivePtr& drive) { return drive->forbids_files_of(id.shard); };
+  if (!std::ranges::all_of(able, forbids)) std::erase_if(able, forbids);
   if (able.size() > 1 && able.back()->is_system()) able.pop_back();
   const auto is_avoided = [&](const DrivePtr& drive) {
     return std::ranges::count(avoided, drive.get()) > 0;
@@ -179,6 +188,7 @@ void DriveSet::changed() {
 Status DriveSet::judge(const DrivePtr& drive, const Status& result) {
   if (result.ok() || result.is(Code::kNoSpace) || result.is(Code::kUnavailable)) return result;
   if (result.is(Code::kExhausted)) return {Code::kUnavailable, result.message()};
+  if (result.is(Reason::kForbiddenPath)) return {Code::kUnavailable, result.message()};
   if (drive->is_system()) runtime_.halt("body files cannot be written: " + result.to_string());
   if (drive->usable()) {
     runtime_.probe("drives.failed");
@@ -191,6 +201,19 @@ Status DriveSet::judge(const DrivePtr& drive, const Status& result) {
     record();
   }
   return {Code::kUnavailable, "drive " + drive->path + " has failed: " + result.message()};
+}
+
+void DriveSet::check_directories() {
+  const auto find_forbidden = [](BlockingDisk& disk) -> Result<std::vector<std::string>> {
+    if (disk.is_forbidden("")) return std::vector{std::string()};
+    return forbidden_directories(disk, std::string(kBodyDirectory));
+  };
+  for (const DrivePtr& drive : std::vector(drives_)) {
+    if (!drive->usable()) continue;
+    const std::shared_ptr<DriveQueue> queue = drive->queue;
+    auto found = queue->run(find_forbidden);
+    if (found.ok()) drive->forbidden_directories = std::move(*found);
+  }
 }
 
 void DriveSet::note_unlistable(const DrivePtr& drive, const Status& why) {

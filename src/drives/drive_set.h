@@ -57,7 +57,10 @@ struct DriveEntry {
   // Of a failed drive: see DriveSet::mount_failed().
   std::shared_ptr<DriveQueue> read_queue = nullptr;
   uint64_t read_ticks = 0;  // until it is unmounted, or until the next attempt to mount it
+  // As of the last DriveSet::check_directories(). "" is the drive's own.
+  std::vector<std::string> forbidden_directories = {};
 
+  bool forbids_files_of(uint32_t shard) const;
   bool is_system() const { return path.empty(); }
   State state() const;
   bool usable() const { return state() == State::kActive || state() == State::kDraining; }
@@ -130,6 +133,9 @@ class DriveSet {
   // the drive, and returns kUnavailable; for the system drive it halts the node. Yields then.
   Status judge(const DrivePtr& drive, const Status& result);
 
+  // Finds the directories in which this process may not create or remove body files. New files then
+  // go to other drives, if there are any. Yields.
+  void check_directories();
   // A directory of the drive cannot be read, which stops the repair of its shard. Fails a data
   // drive, unless it may have the last copies of its other files. May yield.
   void note_unlistable(const DrivePtr& drive, const Status& why);

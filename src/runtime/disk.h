@@ -15,6 +15,7 @@
 //
 // Paths are relative to the node's data directory, with '/' between parts; "" is that directory.
 // Errors: kNotFound, kAlreadyExists, kNoSpace, kPermissionDenied, kExhausted (open files), kIo.
+// kPermissionDenied without Reason::kForbiddenPath may be a file system that has turned read-only.
 #pragma once
 
 #include <cstdint>
@@ -129,6 +130,8 @@ class BlockingDisk : public DiskCalls<BlockingFile> {
   virtual Status link(std::string_view /*from*/, std::string_view /*to*/) {
     return {Code::kUnsupported, "this disk has no hard links"};
   }
+  // Whether the directory exists, and its owner and mode forbid this process to list or change it.
+  virtual bool is_forbidden(std::string_view /*directory*/) { return false; }
 };
 
 class File : public FileCalls {

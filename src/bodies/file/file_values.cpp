@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/hash/digest.h"
 #include "bodies/api/read_whole.h"
+#include "runtime/forbidden_directories.h"
 
 namespace drumlin::bodies {
 namespace {
@@ -423,6 +424,10 @@ Result<kv::FileFindings> FileValues::check_files(bool begins, Rows& rows) {
   std::unique_ptr<kv::View> view;
   const auto keeps_files = reader([&] { view = rows.snapshot(); });
   kv::FileFindings out;
+  if (begins) {
+    for (std::string& forbidden : forbidden_directories(disk_, options_.directory))
+      out.files.push_back({std::move(forbidden), Fault::kUnreadable});
+  }
   std::string path;
   Result<uint64_t> size = uint64_t{0};
   const auto cursor = view->cursor(check_from_, {});

@@ -10,6 +10,8 @@ Result<kv::FileFindings> SegmentCheck::step(bool begins, Values::Rows& rows) {
   if (begins) DRUMLIN_TRY(find_suspects(rows));
   kv::FileFindings out;
   if (!suspects_.empty()) DRUMLIN_TRY(scan_some(rows, out));
+  if (begins && segments_.is_forbidden())
+    out.files.push_back({segments_.directory(), kv::FileFindings::Fault::kUnreadable});
   out.done = suspects_.empty();
   return out;
 }

@@ -58,6 +58,8 @@ class Segments {
   // before the first append() or borrow().
   void continue_after(uint32_t highest, uint64_t boot);
   uint64_t boot() const { return options_.boot; }
+  const std::string& directory() const { return options_.directory; }
+  bool is_forbidden() const { return disk_.is_forbidden(options_.directory); }
 
   // Appends the values in order; together at most 2 GiB. With kNonBlocking they only go into a
   // buffer, from which they can be read at once.

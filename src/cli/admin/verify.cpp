@@ -92,7 +92,7 @@ void print_verified(const schema::Verification& report) {
   for (const std::string& path : report.missing_files)
     fmt::print("missing or too short: {}\n", name_for_terminal(path));
   for (const std::string& path : report.unreadable_files)
-    fmt::print("not readable: {}\n", name_for_terminal(path));
+    fmt::print("wrong owner or mode: {}\n", name_for_terminal(path));
   for (const std::string& what : report.unchecked)
     fmt::print("NOT checked: {}\n", name_for_terminal(what));
   if (!report.wrong.empty()) fmt::print("WRONG: {}\n", report.wrong);

@@ -67,6 +67,13 @@ Status never_again(Status failed) {
   return failed.is(Code::kNoSpace) ? Status(Code::kIo, failed.message()) : failed;
 }
 
+// Only for calls that take a path. After a write or a sync that was refused, as on a network file
+// system, it is not known what the file holds.
+Status path_error(std::string_view what, std::string_view path, int error) {
+  const Status failed = file_error(what, path, error);
+  return error == EACCES ? failed.with_reason(Reason::kForbiddenPath) : failed;
+}
+
 FileIdentity identity_in(const struct stat& info) {
   return {info.st_dev, info.st_ino, info.st_nlink};
 }
@@ -239,7 +246,7 @@ Result<Fd> BlockingPosixDisk::open_at(std::string_view path, int flags) {
       if (has_waited_in_vain_) has_waited_in_vain_ = false;
       return fd;
     }
-    const Status failed = file_error("open", path, errno);
+    const Status failed = path_error("open", path, errno);
     if (!failed.is(Code::kExhausted) || Closer::serves_this_thread()) return failed;
     if (waited >= patience_) has_waited_in_vain_ = true;
     if (has_waited_in_vain_) return failed;
@@ -278,7 +285,7 @@ Status BlockingPosixDisk::rename(std::string_view from, std::string_view to) {
   DRUMLIN_ASSIGN(const std::string source, checked(from));
   DRUMLIN_ASSIGN(const std::string target, checked(to));
   if (::renameat(root_, source.c_str(), root_, target.c_str()) == 0) return {};
-  return file_error("rename", source + " to " + target, errno);
+  return path_error("rename", source + " to " + target, errno);
 }
 
 Status BlockingPosixDisk::link(std::string_view from, std::string_view to) {
@@ -292,13 +299,13 @@ Status BlockingPosixDisk::remove(std::string_view path) {
   DRUMLIN_ASSIGN(const std::string name, checked(path));
   if (::unlinkat(root_, name.c_str(), 0) == 0) return {};
   if (errno == EISDIR && ::unlinkat(root_, name.c_str(), AT_REMOVEDIR) == 0) return {};
-  return file_error("remove", path, errno);
+  return path_error("remove", path, errno);
 }
 
 Status BlockingPosixDisk::create_dir(std::string_view path) {
   DRUMLIN_ASSIGN(const std::string name, checked(path));
   if (::mkdirat(root_, name.c_str(), 0700) == 0) return {};
-  if (errno != EEXIST) return file_error("create directory", path, errno);
+  if (errno != EEXIST) return path_error("create directory", path, errno);
   struct stat info {};
   if (::fstatat(root_, name.c_str(), &info, 0) == 0 && S_ISDIR(info.st_mode)) return {};
   return file_error("create directory", path, EEXIST);
@@ -307,6 +314,12 @@ Status BlockingPosixDisk::create_dir(std::string_view path) {
 Status BlockingPosixDisk::sync_dir(std::string_view path) {
   DRUMLIN_ASSIGN(const Fd fd, open_at(path, O_RDONLY | O_DIRECTORY));
   return ::fsync(fd.get()) == 0 ? Status() : never_again(file_error("sync directory", path, errno));
+}
+
+bool BlockingPosixDisk::is_forbidden(std::string_view directory) {
+  const Result<std::string> name = checked(directory);
+  return name.ok() && ::faccessat(root_, name->c_str(), R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
+         errno == EACCES;
 }
 
 Result<std::vector<DirEntry>> BlockingPosixDisk::list(std::string_view path) {

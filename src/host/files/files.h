@@ -58,6 +58,7 @@ class BlockingPosixDisk final : public BlockingDisk {
   Status remove(std::string_view path) override;
   Status create_dir(std::string_view path) override;
   Status sync_dir(std::string_view path) override;
+  bool is_forbidden(std::string_view directory) override;
   // Without the LOCK file of the directory itself.
   Result<std::vector<DirEntry>> list(std::string_view path) override;
   Result<DiskSpace> space() override;

@@ -168,8 +168,9 @@ void files_missing(const Facts& facts, Findings& out) {
 
 void files_unreadable(const Facts& facts, Findings& out) {
   if (facts.files.unreadable.empty()) return;
-  out.push_back({"the node may not read files of bodies: " + facts.files.unreadable.text(),
-                 kEffectOfFaultyFiles, kNextForUnreadableFiles});
+  out.push_back({"the node may not read or write files of bodies: " + facts.files.unreadable.text(),
+                 "reads fail if no other node has the bodies, and writes may fail",
+                 kNextForUnreadableFiles});
 }
 
 void files_not_checked(const Facts& facts, Findings& out) {

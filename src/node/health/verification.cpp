@@ -21,7 +21,8 @@ Conditions judge_verification(const schema::Verification& report) {
   }
   if (!report.unreadable_files.empty()) {
     add("files_unreadable", Severity::kWarning,
-        {"the node may not read files of bodies", "reads fail if no other node has the bodies",
+        {"the node may not read or write files of bodies",
+         "reads fail if no other node has the bodies, and writes may fail",
          kNextForUnreadableFiles});
   }
   if (!report.damaged_objects.empty() || report.damaged > report.mended) {

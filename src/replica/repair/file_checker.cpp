@@ -93,6 +93,7 @@ Duration FileChecker::pass(Cancellation& stop) {
     if (!has_room || repair_.pieces_lost(std::move(step->lost_keys), asks_again))
       found.restoring = known.restoring = true;
   }
+  if (services_.files != nullptr) services_.files->drives().check_directories();
   end_pass(std::move(found));
   return took;
 }

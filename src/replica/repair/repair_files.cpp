@@ -17,8 +17,10 @@ FaultyFiles Repair::faulty_files() const {
   FaultyFiles out = missing_.files();
   if (services_.files == nullptr) return out;
   for (const drives::DrivePtr& drive : services_.files->drives().all()) {
-    if (!drive->usable() || drive->forbidden.empty()) continue;
+    if (!drive->usable()) continue;
     const std::string root = drive->is_system() ? services_.runtime.disk().root() : drive->path;
+    for (const std::string& path : drive->forbidden_directories)
+      out.unreadable.add(fmt::format("{}/{}", root, path));
     for (const auto& [shard, paths] : drive->forbidden) {
       for (const std::string& path : paths)
         out.unreadable.add(fmt::format("{}/{}", root, path));

@@ -165,7 +165,7 @@ class OneNode(WithMissingFiles):
             for path in files:
                 path.chmod(0)
             self.start_again(node)
-            self.assert_not_approved(node, f"not readable: {files[0]}")
+            self.assert_not_approved(node, f"wrong owner or mode: {files[0]}")
             self.assertIn(str(files[0]), self.await_condition(node, "files_unreadable"))
             if folder == "segments":
                 with self.assertRaises(botocore.exceptions.ClientError) as failed:
@@ -189,6 +189,28 @@ class OneNode(WithMissingFiles):
         self.assertNotIn("metadata_inconsistent", admin(node, "verify", check=False).stdout)
         directory.chmod(0o700)
         admin(node, "verify")
+        self.read_all()
+        self.done()
+
+    def test_a_directory_that_the_node_may_not_change_is_named_and_does_not_halt_it(self) -> None:
+        world = World(1, QUICK | {"cluster.shards": "1"})
+        node = UnprivilegedNode(world.cluster, 1)
+        world.nodes[:] = [node]
+        self.start(world)
+        self.put(2048 * KIB, 4 * KIB)
+        admin(node, "verify")  # writes the segment
+        for name, mode in (("large/0", 0o555), ("large/0", 0), ("large", 0), ("segments", 0o555)):
+            directory = pathlib.Path(node.data, name)
+            directory.chmod(mode)
+            if name != "segments":
+                with self.assertRaises((botocore.exceptions.ClientError, botocore.exceptions.BotoCoreError)):
+                    world.s3(retries=1, timeout=2).put_object(Bucket=self.BUCKET, Key="no", Body=bytes(2048 * KIB))
+            verified = admin(node, "verify", check=False)
+            self.assertIn(f"wrong owner or mode: {directory}\n", verified.stdout, verified.stderr)
+            self.await_condition(node, "files_unreadable")
+            directory.chmod(0o700)
+            admin(node, "verify")
+            self.put(2048 * KIB)
         self.read_all()
         self.done()
 
