@@ -34,6 +34,7 @@ RARE = {
     "replication.rechecked", "files.faulty", "files.restored", "sim.file_returned",
     "bucket.step_of_earlier_epoch", "sim.file_forbidden", "sim.no_socket", "sim.open_failed",
     "sim.fragment_cut_short", "drives.failed_drive_read", "disk.hangs",
+    "sim.directory_forbidden", "wal.linked_tail_left",
     # No seed is known to reach these two; only tests/clients/sites/site_forks_test.py tests them.
     "site.body_of_other_site", "site.rights_outdated",
     "disk.store_stalls_a_leader", "sim.address_reused", "sim.displaced_node_removed",

@@ -33,6 +33,17 @@ void make_durable(SimDisk& disk, const std::string& path) {
     (*parent)->dir.make_durable((*parent)->dir.mark());
 }
 
+void forbid_new_body_files(World& world, const SimDisk& disk, Duration time) {
+  const auto shards = disk.list("large");
+  if (!shards.ok()) return;
+  for (const DirEntry& shard : *shards) {
+    const auto found = disk.directory("large/" + shard.name);
+    if (!found.ok()) continue;
+    (*found)->forbidden = true;
+    world.at(world.now() + time, [directory = *found] { directory->forbidden = false; });
+  }
+}
+
 // Why the first such value cannot be read. Empty: all can. Blocks.
 std::string first_lost_value(const kv::View& view) {
   for (const auto cursor = view.cursor({}, {}); cursor->valid(); cursor->next()) {
@@ -76,6 +87,7 @@ void FileLoss::strike(const Fault& fault) {
   const bool is_first = !victims_.contains(fault.a);
   Victim& victim = victims_[fault.a];
   const Duration forbidden_for = rng.duration_between(200ms, 12s);
+  if (kind == RotForm::kForbid) forbid_new_body_files(world_, disk, forbidden_for);
   for (const std::string& path : paths) {
     const std::string content = disk.cache_read(path, 0, SIZE_MAX);
     // Another disk may give the same names to other files.

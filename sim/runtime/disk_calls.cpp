@@ -194,6 +194,14 @@ class Calls : public DiskFace {
 
   Result<FilePtr> open(std::string_view path, OpenMode mode) override {
     return call({IoKind::kOpen, path}, [&]() -> Result<FilePtr> {
+      if (mode == OpenMode::kCreateNew && path.contains('/')) {
+        const auto parent = disk().directory(path.substr(0, path.rfind('/')));
+        if (parent.ok() && parent.value()->forbidden) {
+          target_.process.probe("sim.directory_forbidden");
+          return Status(Code::kPermissionDenied, Reason::kForbiddenPath,
+                        "permission denied: " + std::string(path));
+        }
+      }
       DRUMLIN_ASSIGN(auto inode, disk().open(path, mode));
       if (inode->forbidden) {
         target_.process.probe("sim.file_forbidden");

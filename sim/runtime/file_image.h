@@ -116,8 +116,9 @@ class DirImage {
 
 struct Inode {
   bool is_directory = false;
-  bool linked = false;     // it has had a second name
-  bool forbidden = false;  // its owner and mode keep the node from opening it
+  bool linked = false;  // it has had a second name
+  bool forbidden =
+      false;  // its owner and mode keep the node from opening it, or creating files in it
   FileImage file;
   DirImage dir;
 };
