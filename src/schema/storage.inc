@@ -14,7 +14,7 @@ ANSWER(Drive, "",
 ANSWER(DriveList, "",
   MEMBER(uint64_t, node)
   MEMBER(std::vector<Drive>, drives)
-  OPTIONAL(Strings, cost, "What the change costs, for people. Absent: nothing.")
+  OPTIONAL(Strings, cost, "What the change costs, for people. Absent: no cost is known. The files of other nodes are not read for it.")
   MEMBER(bool, moving_files, "Files may have to move between the drives.")
   MEMBER(bool, refilling, "The node looks for copies and fragments that it lacks, or gets them.")
   MEMBER(uint64_t, bodies_in_segments, "As in Migrations.")

@@ -184,19 +184,20 @@ int run_request(const Settings& settings, std::string_view method, const std::st
 }
 
 int run_costly_request(const Settings& settings, std::string_view method, const std::string& target,
-                       ClusterOutput output, const ReportAnswer& report) {
+                       ClusterOutput output, const ReportAnswer& report, const Caveat& caveat) {
   const std::string estimate =
       target + (target.find('?') == std::string::npos ? "?" : "&") + "dry-run";
   std::set<std::string> printed;
   if (output.dry_run) {
-    return run_request(
-        settings, method, estimate, output.json,
-        [&](Runtime& /*runtime*/, const AnyAnswer& answer) {
-          if (!print_cost(answer.value, printed))
-            fmt::print("This loses no data, and the cluster survives as much as now.\n");
-          fmt::print("Nothing was changed.\n");
-          return Status();
-        });
+    return run_request(settings, method, estimate, output.json,
+                       [&](Runtime& /*runtime*/, const AnyAnswer& answer) {
+                         std::string verdict = caveat ? caveat(answer) : "";
+                         if (verdict.empty())
+                           verdict = "This loses no data, and the cluster survives as much as now.";
+                         if (!print_cost(answer.value, printed)) fmt::print("{}\n", verdict);
+                         fmt::print("Nothing was changed.\n");
+                         return Status();
+                       });
   }
   return run_client([&](Runtime& runtime) {
     if (!output.json) {

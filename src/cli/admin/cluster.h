@@ -25,9 +25,11 @@ std::string warning_lines(const schema::Strings& warnings);
 using ReportAnswer = std::function<Status(Runtime&, const AnyAnswer&)>;
 int run_request(const Settings& settings, std::string_view method, const std::string& target,
                 bool json, const ReportAnswer& report);
-// The same for a change that may have a cost, which it prints before it sends the request.
+// The same for a change that may have a cost, which it prints before it sends the request. If a
+// dry run finds none, `caveat` may return what to say instead of an approval.
+using Caveat = std::function<std::string(const AnyAnswer&)>;
 int run_costly_request(const Settings& settings, std::string_view method, const std::string& target,
-                       ClusterOutput output, const ReportAnswer& report);
+                       ClusterOutput output, const ReportAnswer& report, const Caveat& caveat = {});
 
 // Whether the awaited state is reached. An error ends the wait.
 using Awaited = std::function<Result<bool>(const AnyAnswer& answer)>;

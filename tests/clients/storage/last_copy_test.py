@@ -353,13 +353,24 @@ class Costs(WithDrives):
         self.assertEqual(admin(node, "replicas", 1, "--dry-run").stdout, one_copy + "Nothing was changed.\n")
         coded = f"Cost: Of {objects}, the bytes of the large ones will survive the loss of 1 node, instead of 2.\n"
         self.assertEqual(admin(node, "coding", "4+2", "--dry-run").stdout, coded + "Nothing was changed.\n")
-        self.assertIn("loses no data", admin(node, "drive", "remove", node.drives[0], "--force", "--dry-run").stdout)
+        self.assertIn("loses no data", admin(node, "drive", "remove", node.drives[0], "--dry-run").stdout)
         self.assertIn("3 copies need 3 nodes", admin(node, "drain", 2, "--dry-run", check=False).stderr)
         self.assertEqual((view(node)["replicas"], ask(self.world, "/v1/coding")["scheme"]), (3, "off"))
         self.await_states("active")
         self.assertTrue(admin(node, "replicas", 1).stdout.startswith(one_copy))
         await_rest(node, 3)
         self.read_all()
+        self.done()
+
+    def test_giving_up_a_drive_is_not_approved_before_the_other_copies_are_read(self) -> None:
+        node = self.start_nodes(3, 1)
+        remove = functools.partial(admin, node, "drive", "remove", node.drives[0])
+        wait_until("no cost is known", lambda: "Cost:" not in remove("--force", "--dry-run").stdout)
+        self.assertIn("were not read", remove("--force", "--dry-run").stdout)
+        hide_label(node.drives[0])
+        self.await_states("missing")
+        self.assertIn("were not read", remove("--dry-run").stdout)
+        self.assertIn("drumlin admin repair", remove().stdout)
         self.done()
 
 

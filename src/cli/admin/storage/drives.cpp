@@ -108,16 +108,32 @@ class DriveRemoval {
   Instant moved_at_{};
 };
 
-Status finish_removal(Runtime& runtime, const Settings& settings, const schema::DriveList& node,
-                      std::string_view name, bool no_wait) {
+// `name`: a path or an id.
+const schema::Drive* find_named_drive(const schema::DriveList& node, std::string_view name,
+                                      std::string_view state) {
   while (name.size() > 1 && name.ends_with('/'))
     name.remove_suffix(1);
-  const schema::Drive* const drive = find_drive(
-      node, name.starts_with('/') ? &schema::Drive::path : &schema::Drive::id, name, "draining");
+  return find_drive(node, name.starts_with('/') ? &schema::Drive::path : &schema::Drive::id, name,
+                    state);
+}
+
+// Files that are given up are restored from copies that only the refill reads, and may be damaged.
+std::string caveat_of_removal(const schema::DriveList& node, std::string_view name, bool force) {
+  const bool gives_up = force || find_named_drive(node, name, "missing") != nullptr ||
+                        find_named_drive(node, name, "failed") != nullptr;
+  if (!gives_up) return {};
+  return "No loss is known, but the other copies of the drive's files were not read. After its "
+         "removal, keep the drive until `drumlin admin repair` succeeds on this node.";
+}
+
+Status finish_removal(Runtime& runtime, const Settings& settings, const schema::DriveList& node,
+                      std::string_view name, bool no_wait) {
+  const schema::Drive* const drive = find_named_drive(node, name, "draining");
   if (drive == nullptr) {
     fmt::print(
-        "The drive is removed. Its files are rebuilt if other nodes have their bodies. Keep it "
-        "until they are:\n`drumlin admin drive add --adopt PATH` takes its files back.\n");
+        "The drive is removed. Its files are rebuilt from other copies, which were not read yet. "
+        "Keep it until\n`drumlin admin repair` succeeds on this node. If that names objects,\n"
+        "`drumlin admin drive add --adopt PATH` takes the drive's files back.\n");
   } else {
     fmt::print("{0} is being emptied; `drumlin admin drive add {0}` undoes that.\n", drive->path);
     if (no_wait) return {};
@@ -155,10 +171,12 @@ int run_admin_drive_remove(const Settings& settings, const std::string& drive, b
                            ClusterOutput output) {
   const std::string target =
       fmt::format("/v1/drives?drive={}{}", percent_encode(drive), force ? "&force" : "");
-  return run_costly_request(with_time_for_listing(settings), "DELETE", target, output,
-                            [&](Runtime& runtime, const schema::DriveList& node) {
-                              return finish_removal(runtime, settings, node, drive, output.no_wait);
-                            });
+  return run_costly_request(
+      with_time_for_listing(settings), "DELETE", target, output,
+      [&](Runtime& runtime, const schema::DriveList& node) {
+        return finish_removal(runtime, settings, node, drive, output.no_wait);
+      },
+      [&](const schema::DriveList& node) { return caveat_of_removal(node, drive, force); });
 }
 
 }  // namespace drumlin::cli
