@@ -5,6 +5,7 @@
 // no link for it.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -27,7 +28,7 @@ constexpr Duration kVerifyTurn = 500ms;  // between two cuts
 constexpr Duration kShortCycle = 1500ms;
 constexpr Duration kLongCycle = 8s;
 constexpr Duration kSwitchTimeout = 40s;
-constexpr uint32_t kCheckedRelocations = 64;  // of each shard
+constexpr uint32_t kRelocationsPerPage = 64;
 
 class Standby {
  public:
@@ -82,19 +83,25 @@ class Standby {
   }
 
   void follow() {
-    const Instant began = c_.runtime.clock().now();
+    Instant began = c_.runtime.clock().now();
     const bool switches = s_.site.record.step == SiteStep::kSwitching;
     bool freezes = false;
     for (Backoff backoff(2s, 50ms); !s_.ended.cancelled();) {
       const Instant start = c_.runtime.clock().now();
       const Result<Progress> done = cycle(freezes);
       if (s_.ended.cancelled()) return;
-      const Instant now = c_.runtime.clock().now();
+      Instant now = c_.runtime.clock().now();
       note_problem(done.status());
       const bool current = done.ok() && *done == Progress::kCurrent;
       if (switches && current) {
-        if (const Status readable = check_readable(freezes); !readable.ok())
-          return give_up(readable.message());
+        // Clients would wait for the tiers during a freeze. Their time makes this cycle a long one,
+        // but does not count towards the timeout.
+        Status readable = freezes ? Status() : check_tiers();
+        const Instant checked = c_.runtime.clock().now();
+        began += checked - std::exchange(now, checked);
+        if (readable.ok()) readable = check_readable();
+        if (s_.ended.cancelled()) return;
+        if (!readable.ok()) return give_up(readable.message());
       }
       if (freezes && current) return s_.change(begin_yield(s_.site)).ignore();
       if (switches && (done.is(Code::kFailedPrecondition) || now - began > kSwitchTimeout)) {
@@ -115,8 +122,9 @@ class Standby {
   // If this fails, the next session comes to the same point.
   void give_up(std::string why) { s_.change(give_up_step(s_.site, std::move(why))).ignore(); }
 
-  // A fail-back may have discarded the record of a tier that this site has moved bodies to.
-  Status check_tiers() const {
+  // A fail-back may have discarded the record of a tier that this site has moved bodies to. The
+  // rows may be millions, so they are read again only if a tier has gone since.
+  Status check_tiers() {
     if (s_.site.level < shard::kRemotes) return {};
     DRUMLIN_ASSIGN(const router::RemoteRecords records, c_.settings.read_tiers());
     std::set<uint64_t> ids;
@@ -124,31 +132,30 @@ class Standby {
       DRUMLIN_ASSIGN(const shard::Remote tier, shard::decode_remote(each.value));
       ids.insert(tier.id);
     }
-    // Such a tier is rare, and all rows could be millions. So only the first ones are looked at.
-    return c_.each_shard([&](uint32_t number) -> Status {
-      const shard::ReadRelocations first{0, UINT64_MAX, kCheckedRelocations};
-      DRUMLIN_ASSIGN(auto rows, c_.ask<shard::Relocations>(number, first));
-      DRUMLIN_ASSIGN(const auto work, c_.ask<shard::TierWork>(number, shard::ReadTierWork{}));
-      // Those that wait to be fetched from it are in its queue.
-      for (const shard::TierUsage& usage : work.usage.each) {
-        const shard::ReadTierWork queue{usage.name, c_.now() + 24h, {}, 1};
-        DRUMLIN_ASSIGN(const auto next, c_.ask<shard::TierWork>(number, queue));
-        rows.each.insert(rows.each.end(), next.due.begin(), next.due.end());
-      }
+    if (!checked_tiers_ || !std::ranges::includes(ids, *checked_tiers_))
+      DRUMLIN_TRY(c_.each_shard([&](uint32_t number) { return check_relocations(number, ids); }));
+    checked_tiers_ = std::move(ids);
+    return {};
+  }
+
+  Status check_relocations(uint32_t number, const std::set<uint64_t>& tiers) const {
+    for (shard::ReadRelocations page{0, UINT64_MAX, kRelocationsPerPage}; !s_.ended.cancelled();) {
+      DRUMLIN_ASSIGN(const auto rows, c_.ask<shard::Relocations>(number, page));
+      if (rows.each.empty()) return {};
       for (const shard::Relocation& row : rows.each) {
-        if (row.local != 0 || !row.stored || ids.contains(row.stored->id)) continue;
+        if (row.local != 0 || !row.stored || tiers.contains(row.stored->id)) continue;
         return {Code::kFailedPrecondition,
                 "the standby cannot read \"" + observe::json_safe(row.owner) +
                     "\" and perhaps more: their tier " + row.stored->tier +
                     " was given up. It fetches them from the primary: try again later"};
       }
-      return {};
-    });
+      page.first = rows.each.back().body.number + 1;
+    }
+    return {Code::kCancelled, "the session has ended"};
   }
 
   // The primary would take this site's rows, and clients could no longer read these objects.
-  Status check_readable(bool is_frozen) const {
-    if (!is_frozen) DRUMLIN_TRY(check_tiers());  // it asks all shards, and clients would wait
+  Status check_readable() const {
     const shard::Unreadable unreadable = c_.settings.find_unreadable();
     if (unreadable.count == 0) return {};
     return {Code::kFailedPrecondition,
@@ -357,6 +364,7 @@ class Standby {
   shard::SiteReport report_;
   bool confirmed_ = false;  // the primary knows the published cut
   bool in_step_ = false;    // this session has published it, and has staged nothing since
+  std::optional<std::set<uint64_t>> checked_tiers_;  // no body needs a tier with another id
   uint32_t silences_ = 0;
   // While `site verify` runs: the name up to which each shard is compared; nullopt: all of it.
   std::vector<std::optional<std::string>> verified_to_;

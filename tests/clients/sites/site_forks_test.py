@@ -12,7 +12,7 @@ import unittest
 import boto3.s3.transfer
 import botocore.exceptions
 from support.api import call_api, eventually
-from support.files import await_coding, body_files, is_fragment
+from support.files import SMALL_CHUNKS, await_coding, body_files, is_fragment
 from support.remotes import MIB, keys_in, read, wait_for
 from support.site_forks import TIERS, WithForks, WithTier, content, erase_all
 from support.sites import two_sites
@@ -550,6 +550,36 @@ class Tiers(WithTier):
         self.await_stored(self.first, "OLD", 2)
         self.fail_back_and_read(self.second, self.first)
         wait_for("both sites use it", lambda: len(keys_in(self.server.s3(), "other")) == 4)
+
+    def test_no_switch_while_a_body_behind_many_others_is_in_a_discarded_tier(self) -> None:
+        def move_last(world: World) -> None:
+            world.s3().put_bucket_lifecycle_configuration(Bucket="data", LifecycleConfiguration={"Rules": [
+                {"Status": "Enabled", "Filter": {"Prefix": "last"},
+                 "Transitions": [{"Days": 0, "StorageClass": "NEW"}]}]})
+            self.await_stored(world, "NEW", 1)
+            wait_for("the local copies are gone", lambda: not body_files(world.nodes[0].data))
+
+        self.start_with_tier(TIERS | SMALL_CHUNKS | {"cluster.shards": "1"})
+        for number in range(64):  # as many as one answer of a shard has
+            self.first.s3().put_object(Bucket="data", Key=f"early-{number}", Body=content(number, MIB // 4))
+        self.first.s3().put_object(Bucket="data", Key="last", Body=content("last"))
+        self.first.s3().put_bucket_lifecycle_configuration(Bucket="data", LifecycleConfiguration={"Rules": [
+            {"Status": "Enabled", "Filter": {"Prefix": "early"},
+             "Transitions": [{"Days": 0, "StorageClass": "OLD"}]}]})
+        self.await_stored(self.first, "OLD", 64)
+        self.follow(self.second)
+        self.sites.link.cut()
+        self.add_tier("NEW")
+        move_last(self.first)
+        self.site(self.second, "promote")
+        self.server.s3().create_bucket(Bucket="other")
+        self.add_remote(self.second, "tier", "NEW", self.server, "other")
+        move_last(self.second)
+        self.admin(self.second, "tier", "pause", "NEW")  # keeps the standby from fetching the body
+        self.sites.link.mend()
+        self.await_role(self.first, "fenced")
+        self.follow(self.first, "--discard-lost")
+        self.refused(two_sites.command(self.first.cluster, "switch"), 'cannot read "data/last"')
 
     def test_other_bytes_of_the_same_size_are_found_without_a_read(self) -> None:
         self.move_two_objects()
