@@ -160,8 +160,9 @@ class Standby {
     if (unreadable.count == 0) return {};
     return {Code::kFailedPrecondition,
             "the standby cannot read " + in_words(unreadable) +
-                ". It fetches them from the primary: run `drumlin admin repair` on its nodes, and "
-                "try again. If the primary has lost them too, delete them there"};
+                ", or has lost their bytes in a tier. It fetches them from the primary: run "
+                "`drumlin admin repair` on its nodes, resume paused tiers, and try again. If the "
+                "primary has lost them too, delete them there"};
   }
 
   void note_problem(const Status& done) {

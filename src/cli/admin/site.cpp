@@ -175,7 +175,7 @@ std::string site_in_words(const schema::Site& site) {
       out += "the standby fetches at most " + format_bytes(budget) + " per second\n";
   }
   if (const auto& unreadable = site.unreadable_at_other_site)
-    out += "the other site CANNOT READ " + unreadable_in_words(*unreadable);
+    out += "the other site CANNOT READ, or has lost in a tier, " + unreadable_in_words(*unreadable);
   if (!site.problem.empty()) out += "PROBLEM: " + name_for_terminal(site.problem) + "\n";
   if (!site.last_failure.empty())
     out += "the last change of roles was given up: " + name_for_terminal(site.last_failure) + "\n";
@@ -245,7 +245,9 @@ int run_admin_site_verify(const Settings& settings, bool as_json) {
         fmt::print("  {}\n", name_for_terminal(example));
     }
     if (const auto& unreadable = result.unreadable) {
-      if (!as_json) fmt::print("the standby cannot read {}", unreadable_in_words(*unreadable));
+      if (!as_json)
+        fmt::print("the standby cannot read, or has lost in a tier, {}",
+                   unreadable_in_words(*unreadable));
       return {Code::kCorrupt,
               "the standby has lost bytes. It fetches them from the primary: run `drumlin admin "
               "repair` on its nodes"};

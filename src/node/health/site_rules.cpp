@@ -95,7 +95,7 @@ void site_keys_differ(const Facts& facts, Findings& out) {
 
 void site_other_unreadable(const Facts& facts, Findings& out) {
   if (facts.site.other.unreadable.count == 0) return;
-  out.push_back({"the other site cannot read some objects",
+  out.push_back({"the other site cannot read some objects, or has lost their bytes in a tier",
                  "this site may have their only good copies",
                  "`drumlin admin site status` names them. That site fetches them from this one; "
                  "`drumlin admin repair` on its nodes hurries that"});

@@ -1,5 +1,6 @@
 // UnreadableObjects: the objects that the nodes of this cluster know they cannot read, because no
 // replica, fragment or tier has their bytes. It reads no body: the scrub and clients find damage.
+// A body that is damaged in its tier counts even while a restored copy can be read.
 #pragma once
 
 #include "membership/local_node.h"
