@@ -288,7 +288,9 @@ Result<store::Draft> CopySources::copy_body(Operation& to, const store::GotObjec
   // All parts of an object are encrypted alike, as the first one that has bytes.
   store::BeginBody begin{to.bucket, to.key, part.number, to.encryption, to.attributes.seal};
   if (begins_seal) begin.seal.reset();
-  DRUMLIN_ASSIGN(const store::BegunBody begun, store_.ask(std::move(begin), call()));
+  // The action of the whole request is none that a policy can name.
+  const store::Call writing{deadline(), store::access_of(to, call_.access)};
+  DRUMLIN_ASSIGN(const store::BegunBody begun, store_.ask(std::move(begin), writing));
   to.attributes.seal = begun.seal;
   drafts_.push_back(begun.draft);
   const uint64_t chunk = begun.chunk_bytes;

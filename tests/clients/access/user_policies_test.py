@@ -65,6 +65,18 @@ class UserPoliciesTest(Policies):
         self.denied(self.bob.create_bucket, Bucket=own + "-2")
         self.assertEqual([each["Name"] for each in self.bob.list_buckets()["Buckets"]], [self.name])
 
+    def test_a_transaction_copies_a_large_object_by_the_actions_of_objects(self) -> None:
+        def write(key: str, way: str) -> int:
+            writes = [{"bucket": self.name, "key": key, way: {"bucket": self.name, "key": "large"}}]
+            body = json.dumps({"writes": writes}).encode()
+            return call_api(self.world, "POST", "/v1/transactions", body, key=self.keys["bob"])[0]
+
+        self.alice.put_object(Bucket=self.name, Key="large", Body=bytes(3 << 20))
+        self.give("mover", allow(["s3:GetObject", "s3:DeleteObject"], arn(self.name + "/large")),
+                  allow("s3:PutObject", arn(self.name + "/open/*")), allow("s3:ListBucket", arn(self.name)))
+        self.assertEqual([write("shut", "copy_from"), write("open/a", "copy_from"), write("open/b", "move_from")],
+                         [403, 200, 200])
+
     def test_conditions_on_a_new_bucket(self) -> None:
         """https://docs.aws.amazon.com/AmazonS3/latest/userguide/ensure-object-ownership.html"""
         wanted = {"s3:x-amz-object-ownership": "BucketOwnerEnforced", "s3:LocationConstraint": REGION}
