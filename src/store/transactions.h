@@ -79,7 +79,7 @@ struct Transacted {
 //
 // `name`: the client's name for the transaction, if any. For some minutes every transaction with
 // the same name gets the answer of the first, whatever its operations are. Callers compare `note`
-// to detect a different transaction.
+// to detect a different transaction. Whoever gets that answer needs the permissions for it now.
 struct Transact {
   using Answer = Transacted;
   std::vector<Operation> operations;
@@ -92,6 +92,8 @@ struct Transact {
   // Ranges are locked and then read, as they are before the writes. kTooLarge: deletions have more
   // than kMaxRangeKeys keys.
   std::vector<RangeOperation> ranges = {};
+  // If not OK, nothing is done: the answer is the one that the name has already, or else this.
+  Status refusal = {};
 };
 
 // Stores a text under a name for some minutes, unless the name already has one. Returns the stored
@@ -103,7 +105,7 @@ struct Remember {
   std::string text;
 };
 
-// The state of the transaction with that name.
+// The state of the transaction with that name. There is no access check.
 struct FoundTransaction {
   enum class State : uint8_t { kUnknown, kPending, kEnded };
   State state = State::kUnknown;

@@ -182,6 +182,12 @@ Result<ReadValues> read_all(const KvCall& call, const Operations& parsed, bool w
   return out;
 }
 
+Status too_much_to_keep() {
+  return {Code::kTooLarge,
+          "nothing was done: with x-drumlin-request-id and writes a request reads at most 64 "
+          "KiB, which are kept for retries; read in a request of its own"};
+}
+
 // The values read, for the response: the current ones, or those that the first attempt with the
 // same id has stored.
 class Reads {
@@ -201,11 +207,7 @@ class Reads {
     return "[" + out + "]";
   }
   Status use_kept(std::string_view text) {
-    if (text.empty()) {
-      return {Code::kTooLarge,
-              "nothing was done: with x-drumlin-request-id and writes a request reads at most 64 "
-              "KiB, which are kept for retries; read in a request of its own"};
-    }
+    if (text.empty()) return too_much_to_keep();
     json::error_code error;
     json::value kept = json::parse(text, error);
     if (!kept.is_array() || kept.get_array().size() != got_.size())
@@ -408,12 +410,8 @@ class TransactionRun {
   Result<store::Transacted> attempt(const Reads& reads) {
     store::Transact transact{{}, name_, parsed_.explain, {}, parsed_.reads.size(), parsed_.ranges};
     if (name_) transact.note = digest_ + reads.text_to_keep();
-    if (name_ && transact.note == digest_) {
-      // An earlier attempt may have read less. Else Reads::use_kept() refuses the request.
-      DRUMLIN_ASSIGN(auto found, call_.ask(store::FindTransaction{name_}));
-      if (found.transacted.note.empty()) found.transacted.note = digest_;
-      return std::move(found.transacted);
-    }
+    // An earlier attempt may have read less.
+    if (name_ && transact.note == digest_) transact.refusal = too_much_to_keep();
     transact.operations.reserve(parsed_.others.size() + parsed_.reads.size());
     for (size_t i = 0; i < parsed_.others.size(); ++i)
       transact.operations.push_back(parsed_.others.at(i));

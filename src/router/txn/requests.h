@@ -87,6 +87,10 @@ class TransactionRequests {
                                       std::vector<store::RangeResult> ranges,
                                       std::string note = {});
   static Result<store::Transacted> stored_answer(std::string_view bytes);
+  Result<store::Transacted> first_answer_or(const Status& failure, const store::Transact& request,
+                                            const store::Call& call);
+  Result<store::Transacted> checked_answer(std::string_view bytes, const store::Transact& request,
+                                           const store::Call& call);
   uint32_t anchor_of(const shard::RequestDigest& name) const;
   Result<shard::GetOutcomeReply> outcome_under(const shard::RequestDigest& name, Instant deadline);
 

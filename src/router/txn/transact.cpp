@@ -47,6 +47,7 @@ struct TransactionRequests::Results {
 
 Result<store::Transacted> TransactionRequests::on(store::Transact& request,
                                                   const store::Call& call) {
+  if (!request.refusal.ok()) return first_answer_or(request.refusal, request, call);
   const auto explanation = request.explain ? std::make_shared<Explanation>(runtime_) : nullptr;
   CopySources sources(runtime_, store_, call);
   const bool reads = std::any_of(request.operations.begin(), request.operations.end(), has_source);
@@ -77,22 +78,16 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
     auto admitted = parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction);
-    // An earlier attempt of this transaction may have used up the room.
-    if (request.name && admitted.status().is(Reason::kOverQuota)) {
-      using State = store::FoundTransaction::State;
-      store::FindTransaction find{request.name};
-      DRUMLIN_ASSIGN(auto found, on(find, call));
-      auto& [state, first] = found;
-      if (state == State::kEnded) return std::optional(std::move(first));
-      if (state == State::kPending)
-        return Status(Code::kOutcomeUnknown, "an earlier attempt is still in progress");
+    if (admitted.status().is(Reason::kOverQuota)) {
+      DRUMLIN_ASSIGN(auto first, first_answer_or(admitted.status(), request, call));
+      return std::optional(std::move(first));
     }
     DRUMLIN_ASSIGN(Parts parts, std::move(admitted));
     DRUMLIN_TRY(add_ranges(request.ranges, call, /*fresh=*/round > 0, parts));
     DRUMLIN_ASSIGN(auto results,
                    transact(std::move(parts), all, request, source_checks, explanation, call));
     if (!results.answer.empty()) {
-      DRUMLIN_ASSIGN(auto first, stored_answer(results.answer));
+      DRUMLIN_ASSIGN(auto first, checked_answer(results.answer, request, call));
       return std::optional(std::move(first));
     }
     const bool given_up =

@@ -293,6 +293,30 @@ class Ranges(RangeTest):
         self.assertEqual(self.state(), {"fewer": ""})
         self.assertEqual([self.ask("DELETE", path + query)[0] for query in ("?", "?after=a")], [400, 400])
 
+    def test_a_narrower_key_gets_no_values_by_repeating_a_request(self) -> None:
+        def key(**fields: str) -> tuple[str, str]:
+            made = self.ask("POST", "/v1/users/repeater/keys", fields)[1]
+            return made["access_key"], made["secret_key"]
+
+        self.assertEqual(self.ask("POST", "/v1/users", {"name": "repeater"})[0] // 100, 2)
+        wide, narrow = key(), key(policy=json.dumps({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Action": ["kv:ListKeys", "kv:PutValue"], "Resource": "*"},
+            {"Effect": "Allow", "Action": "kv:GetValue", "Resource": "arn:drumlin:kv:::*/open"}]}))
+        self.user, self.space = wide, "repeated"
+        self.assertEqual(self.ask("PUT", "/v1/kv/repeated")[0], 201)
+        self.put({"open": "1", "secret": "2"})
+        requests: dict[str, Json] = {
+            "range": {"reads": [{"prefix": "secret"}], "writes": [{"key": "seen", "value": "1"}]},
+            "sum": {"reads": [{"key": "open"}], "writes": [{"key": "secret", "add": 1}]}}
+        first = {name: self.transact(0, name, **body) for name, body in requests.items()}
+        self.put({"open": "x" * 100_000})  # too large to be kept, so only the stored answer will do
+        for name, body in requests.items():
+            with self.subTest(name):
+                self.user = wide
+                self.assertEqual(self.transact(0, name, **body), (200, first[name][1]))
+                self.user = narrow
+                self.assertEqual(self.transact(0, name, **body)[0], 403)
+
     def test_a_policy_protects_keys_in_a_range(self) -> None:
         self.assertEqual(self.ask("POST", "/v1/users", {"name": "ranger"})[0] // 100, 2)
         status, key = self.ask("POST", "/v1/users/ranger/keys")
