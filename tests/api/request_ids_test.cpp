@@ -142,5 +142,26 @@ TEST_F(Retries, ANameIsForOneTransaction) {
   });
 }
 
+TEST_F(Retries, ATransactionGetsTheFirstAnswerAfterANamespaceIsDeleted) {
+  run([&] {
+    for (const char* body : {R"({"namespace": "stage", "writes": [{"key": "x", "delete": true}]})",
+                             R"({"namespace": "n", "writes": [{"key": "x",
+              "copy_from": {"namespace": "stage", "key": "x"}}]})",
+                             R"({"namespace": "n", "reads": [{"namespace": "stage", "key": "x"}],
+              "writes": [{"key": "x", "value": "1"}]})"}) {
+      const std::string id = std::to_string(c.proposals);
+      ASSERT_EQ(ask("PUT", "/v1/kv/stage").head.status, 201);
+      ASSERT_EQ(status("PUT", "/v1/kv/stage/x"), 204);
+      const std::string first = send(id, "POST", "/v1/transactions", body);
+      ASSERT_TRUE(first.starts_with("200")) << first;
+      ASSERT_TRUE(c.world.sleep_for(100ms).ok());  // these shards' writes do not wait for locks
+      ASSERT_EQ(ask("DELETE", "/v1/kv/stage/x").head.status, 204);
+      ASSERT_EQ(ask("DELETE", "/v1/kv/stage").head.status, 204);
+      EXPECT_EQ(send(id, "POST", "/v1/transactions", body), first);
+      EXPECT_TRUE(send("new" + id, "POST", "/v1/transactions", body).starts_with("404")) << body;
+    }
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::api

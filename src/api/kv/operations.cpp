@@ -274,14 +274,19 @@ using OperationResults = std::vector<shard::OperationResult>;
 
 // Sends the response, unless it returns an error.
 Status run_batch(const KvCall& call, const Operations& parsed, OperationResults& results) {
-  DRUMLIN_ASSIGN(ReadValues got, read_all(call, parsed));
-  Reads reads(std::move(got));
+  const std::string_view id = call.request_id();
+  const bool keeps = !id.empty() && parsed.others.size() > 0;
+  auto got = read_all(call, parsed);
+  // An earlier attempt may have read less. Its values still need the permissions.
+  const bool too_large = keeps && got.is(Code::kTooLarge);
+  if (too_large) got = read_all(call, parsed, /*with_bodies=*/false);
+  DRUMLIN_TRY(got.status());
+  Reads reads(std::move(*got));
   shard::RequestDigest request;
-  if (const std::string_view id = call.request_id(); !id.empty()) {
+  if (!id.empty()) {
     request = name_for(call.who.user, "batch", id, parsed.digest());
-    const bool keeps = parsed.others.size() > 0;
-    DRUMLIN_ASSIGN(const std::string first,
-                   call.ids().bind(call.who.user, id, request, keeps ? reads.text_to_keep() : ""));
+    const std::string text = keeps && !too_large ? reads.text_to_keep() : "";
+    DRUMLIN_ASSIGN(const std::string first, call.ids().bind(call.who.user, id, request, text));
     if (keeps) DRUMLIN_TRY(reads.use_kept(first));
   }
   DRUMLIN_ASSIGN(results, write_slices(call, parsed.others, request));
@@ -353,9 +358,11 @@ class TransactionRun {
       if (got) return answer_outcome({}, Reads(std::move(*got)));
     }
     for (int round = 0; round < kReadRounds; ++round) {
-      DRUMLIN_ASSIGN(ReadValues got, read_all(call_, parsed_));
-      Reads reads(std::move(got));
-      DRUMLIN_ASSIGN(const store::Transacted done, attempt(reads));
+      auto got = read_all(call_, parsed_);
+      if (!name_) DRUMLIN_TRY(got.status());
+      const Status read = got.status();
+      Reads reads(read.ok() ? std::move(*got) : ReadValues(parsed_.reads.size()));
+      DRUMLIN_ASSIGN(const store::Transacted done, attempt(reads, read));
       // Without a note the name has no answer yet, or one from an earlier release.
       if (!done.note.empty()) {
         if (!done.note.starts_with(digest_)) return name_in_use();
@@ -407,11 +414,13 @@ class TransactionRun {
   }
 
   // The store has no reads in transactions: each value read becomes a condition on its version.
-  Result<store::Transacted> attempt(const Reads& reads) {
+  // If the values could not be `read`, only the answer to an earlier attempt can succeed.
+  Result<store::Transacted> attempt(const Reads& reads, const Status& read) {
     store::Transact transact{{}, name_, parsed_.explain, {}, parsed_.reads.size(), parsed_.ranges};
     if (name_) transact.note = digest_ + reads.text_to_keep();
     // An earlier attempt may have read less.
     if (name_ && transact.note == digest_) transact.refusal = too_much_to_keep();
+    if (!read.ok()) transact.refusal = read;
     transact.operations.reserve(parsed_.others.size() + parsed_.reads.size());
     for (size_t i = 0; i < parsed_.others.size(); ++i)
       transact.operations.push_back(parsed_.others.at(i));

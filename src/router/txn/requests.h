@@ -73,6 +73,8 @@ class TransactionRequests {
                                                   const shard::BucketRecord& bucket) const;
   Status encrypt_all(std::vector<store::Operation>& all, const store::Call& call);
 
+  Result<store::Transacted> transact_with_sources(store::Transact& request,
+                                                  const store::Call& call);
   struct Results;
   Result<Results> transact(Parts parts, const std::vector<store::Operation>& all,
                            const store::Transact& request, const SourceChecks& source_checks,

@@ -1,6 +1,6 @@
 // Transactions, from a client's request to its answer. A request is repeated in four nested loops:
 //
-//   on(Transact)               while a source of a copy or move has changed since it was read
+//   transact_with_sources()    while a source of a copy or move has changed since it was read
 //   transact_with()            while a shard finds the record of a bucket outdated
 //   Transactions::try_until()  while another transaction holds a key, or a resolver has aborted it
 //   retry_until_answered()     each step after the votes, until it is answered
@@ -48,6 +48,13 @@ struct TransactionRequests::Results {
 Result<store::Transacted> TransactionRequests::on(store::Transact& request,
                                                   const store::Call& call) {
   if (!request.refusal.ok()) return first_answer_or(request.refusal, request, call);
+  auto out = transact_with_sources(request, call);
+  if (!out.ok()) return first_answer_or(out.status(), request, call);
+  return out;
+}
+
+Result<store::Transacted> TransactionRequests::transact_with_sources(store::Transact& request,
+                                                                     const store::Call& call) {
   const auto explanation = request.explain ? std::make_shared<Explanation>(runtime_) : nullptr;
   CopySources sources(runtime_, store_, call);
   const bool reads = std::any_of(request.operations.begin(), request.operations.end(), has_source);
@@ -77,12 +84,7 @@ Result<std::optional<store::Transacted>> TransactionRequests::transact_with(
     const store::Transact& request, const std::shared_ptr<Explanation>& explanation,
     const store::Call& call) {
   for (int round = 0; round < kFreshRecords; ++round) {
-    auto admitted = parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction);
-    if (admitted.status().is(Reason::kOverQuota)) {
-      DRUMLIN_ASSIGN(auto first, first_answer_or(admitted.status(), request, call));
-      return std::optional(std::move(first));
-    }
-    DRUMLIN_ASSIGN(Parts parts, std::move(admitted));
+    DRUMLIN_ASSIGN(Parts parts, parts_of(all, call, /*fresh=*/round > 0, Purpose::kTransaction));
     DRUMLIN_TRY(add_ranges(request.ranges, call, /*fresh=*/round > 0, parts));
     DRUMLIN_ASSIGN(auto results,
                    transact(std::move(parts), all, request, source_checks, explanation, call));
