@@ -94,6 +94,8 @@ struct Transact {
   std::vector<RangeOperation> ranges = {};
   // If not OK, nothing is done: the answer is the one that the name has already, or else this.
   Status refusal = {};
+  // kUnsupported if a node is below this feature level, and so would misread the note.
+  uint32_t note_level = 0;
 };
 
 // Stores a text under a name for some minutes, unless the name already has one. Returns the stored

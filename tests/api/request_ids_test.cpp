@@ -163,5 +163,36 @@ TEST_F(Retries, ATransactionGetsTheFirstAnswerAfterANamespaceIsDeleted) {
   });
 }
 
+TEST_F(Retries, ASlowDeletionInStepsSparesKeysThatAreWrittenAfterItsAnswer) {
+  level = shard::kNewestLevel;
+  run([&] {
+    ASSERT_EQ(ask("PUT", "/v1/kv/p?partitions=1").head.status, 201);
+    store::RunBatch fill;
+    for (size_t i = 0; i <= store::kMaxRangeKeys; ++i) {
+      store::Operation& op = fill.operations.emplace_back();
+      op.kind = store::Operation::Kind::kPut;
+      op.bucket = "~p";
+      op.key = "o/" + std::to_string(i);
+    }
+    ASSERT_TRUE(store->ask(std::move(fill), c.in(5s)).ok());
+    const auto delete_all = [&] { return send("id", "DELETE", "/v1/kv/p?prefix=o/"); };
+    bool held = false;
+    std::string retry;
+    // The first attempt has found too many keys for one step, and lists the first of them.
+    c.before_query = [&](const shard::Query& query) {
+      const auto* const list = get_if<shard::ListPartition>(&query);
+      if (list == nullptr || list->locked || std::exchange(held, true)) return;
+      retry = delete_all();
+      EXPECT_TRUE(c.world.sleep_for(10ms).ok());  // these shards' writes do not wait for locks
+      EXPECT_EQ(status("PUT", "/v1/kv/p/o/0"), 204);
+    };
+    const std::string first = delete_all();
+    c.before_query = nullptr;
+    EXPECT_TRUE(retry.starts_with(R"(200{"deleted":10001,"atomic":false})")) << retry;
+    EXPECT_EQ(first, retry);
+    EXPECT_EQ(ask("GET", "/v1/kv/p/o/0").head.status, 200);
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::api

@@ -55,6 +55,7 @@ Result<store::Transacted> TransactionRequests::on(store::Transact& request,
 
 Result<store::Transacted> TransactionRequests::transact_with_sources(store::Transact& request,
                                                                      const store::Call& call) {
+  if (request.note_level != 0) DRUMLIN_TRY(levels_.require(request.note_level));
   const auto explanation = request.explain ? std::make_shared<Explanation>(runtime_) : nullptr;
   CopySources sources(runtime_, store_, call);
   const bool reads = std::any_of(request.operations.begin(), request.operations.end(), has_source);
