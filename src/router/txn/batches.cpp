@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <numeric>
 #include <span>
+#include <utility>
 
 #include "base/codec.h"
 #include "router/txn/operations.h"
@@ -29,7 +30,8 @@ Status failure_of_batch(const std::vector<Result<shard::Reply>>& replies) {
 }
 
 // The idempotency key of one entry of a batch. A client's retry gets the same results, including
-// those that cause another round, so it sends the same entries.
+// those that cause another round, so it sends the same entries. For that, all attempts must count
+// their rounds with the same number of partitions.
 shard::RequestDigest entry_name(shard::RequestDigest request, int round,
                                 std::span<const size_t> places) {
   if (!request) return {};
@@ -97,20 +99,35 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
     out.indexed_bytes = parts.indexed_bytes;
     return out;
   }
-  out.results.resize(request.operations.size());
   // Operations that a shard has refused because of a stale record are sent again.
-  std::vector<size_t> rest(request.operations.size());
-  std::iota(rest.begin(), rest.end(), size_t{0});
+  std::vector<size_t> rest;
+  int round = 0;
+  const auto start = [&] {
+    out.results.assign(request.operations.size(), {});
+    rest.resize(request.operations.size());
+    std::iota(rest.begin(), rest.end(), size_t{0});
+    round = 0;
+  };
+  const bool may_start_over = request.request && !has_several_buckets(request.operations);
+  uint32_t partitions = 0;
   const auto in_bucket = [](const store::Operation& op) { return !shard::is_namespace(op.bucket); };
   const bool may_encrypt = std::ranges::any_of(request.operations, in_bucket);
-  const auto run_round = [&](int round) -> Status {
+  const auto run_round = [&](bool fresh) -> Status {
     // A later round needs the operations as they were before they were encrypted.
     std::vector<store::Operation> copies;
     for (size_t i = 0; i < rest.size() && (may_encrypt || round > 0); ++i)
       copies.push_back(request.operations[rest[i]]);
     DRUMLIN_TRY(encrypt_all(copies, call));
-    DRUMLIN_ASSIGN(Parts parts, parts_of(copies.empty() ? request.operations : copies, call,
-                                         /*fresh=*/round > 0, purpose));
+    DRUMLIN_ASSIGN(Parts parts,
+                   parts_of(copies.empty() ? request.operations : copies, call, fresh, purpose));
+    if (may_start_over) {
+      // The rounds so far went by the record of a deleted bucket, which another attempt never had.
+      const uint32_t now = parts.records.begin()->second.partitions;
+      if (std::exchange(partitions, now) != now && round > 0) {
+        start();
+        return {};
+      }
+    }
     std::vector<std::pair<uint32_t, Part>> each(std::make_move_iterator(parts.by_shard.begin()),
                                                 std::make_move_iterator(parts.by_shard.end()));
     std::vector<Result<shard::Reply>> replies(each.size(), Status(Code::kCancelled));
@@ -130,12 +147,16 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
         if (stale(out.results[place])) rest.push_back(place);
       }
     }
+    ++round;
     return {};
   };
-  for (int round = 0; !rest.empty(); ++round) {
-    const Status failure = round < kFreshRecords ? run_round(round) : too_many_changes();
+  start();
+  bool some_done = false;
+  for (int tries = 0; !rest.empty(); ++tries) {
+    const Status failure =
+        tries < kFreshRecords ? run_round(/*fresh=*/tries > 0) : too_many_changes();
+    some_done = some_done || rest.size() < request.operations.size();
     if (failure.ok()) continue;
-    const bool some_done = rest.size() < request.operations.size();
     return some_done && !failure.is(Code::kOutcomeUnknown) ? partly_done(failure) : failure;
   }
   return out;

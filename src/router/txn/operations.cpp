@@ -64,14 +64,18 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
     Purpose purpose) {
   Parts out;
   std::vector<Quotas::Write> limited;
-  std::map<std::string, shard::BucketRecord> records;
+  std::map<std::string, shard::BucketRecord>& records = out.records;
+  // An entry may then apply the operations of one bucket, and refuse those of an outdated record.
+  // A retry with the present record would send the applied ones under another name.
+  const bool reads_records =
+      fresh || (purpose == Purpose::kRepeatableBatch && has_several_buckets(operations));
   std::map<std::string, std::set<uint32_t>> changing;  // buckets, with the shards that are written
   for (size_t i = 0; i < operations.size(); ++i) {
     const store::Operation& asked = operations[i];
     const store::Call own{call.deadline, store::access_of(asked, call.access)};
     auto record = records.find(asked.bucket);
     if (record == records.end()) {
-      DRUMLIN_ASSIGN(auto found, access_.lookup_for(asked.bucket, asked.key, own, fresh));
+      DRUMLIN_ASSIGN(auto found, access_.lookup_for(asked.bucket, asked.key, own, reads_records));
       record = records.emplace(asked.bucket, std::move(found)).first;
     }
     Status may = access_.may_use_now(record->second, asked.key, own);

@@ -2,6 +2,7 @@
 // folder.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -31,6 +32,7 @@ struct Part {
 
 struct TransactionRequests::Parts {
   std::map<uint32_t, Part> by_shard;
+  std::map<std::string, shard::BucketRecord> records;  // of the operations' buckets, by name
   size_t indexed_bytes = 0;
   Quotas::Reservation room;
   Status over_quota;  // only for kRepeatableBatch, whose retry needs no room
@@ -43,6 +45,11 @@ inline bool stale(const shard::OperationResult& result) {
 
 inline bool has_source(const store::Operation& op) {
   return op.from.has_value() || op.kind == store::Operation::Kind::kDescribe;
+}
+
+inline bool has_several_buckets(const std::vector<store::Operation>& all) {
+  return std::ranges::any_of(
+      all, [&](const store::Operation& op) { return op.bucket != all.front().bucket; });
 }
 
 void put_results(const shard::Reply& reply, const std::vector<size_t>& places,

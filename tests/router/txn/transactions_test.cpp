@@ -253,6 +253,37 @@ TEST_F(TransactionsTest, ARecreatedBucketIsFound) {
   });
 }
 
+TEST_F(TransactionsTest, ABatchIsAppliedOnceWhicheverRecordItsAttemptsHaveCached) {
+  run([&] {
+    ASSERT_TRUE(router->create_bucket("second", c.in(5s)).ok());
+    for (const bool several_buckets : {false, true}) {
+      const std::string bucket = several_buckets ? "again-2" : "again-1";
+      ASSERT_TRUE(router->ask(store::CreateBucket{bucket, 1}, c.in(5s)).ok());
+      const auto one = c.router();
+      const auto two = c.router();
+      ASSERT_TRUE(one->check_bucket(bucket, c.in(5s)).ok());
+      ASSERT_TRUE(two->check_bucket(bucket, c.in(5s)).ok());
+      ASSERT_TRUE(router->delete_bucket(bucket, c.in(5s)).ok());
+      ASSERT_TRUE(router->create_bucket(bucket, c.in(5s)).ok());
+      // Deletes, because a put into a bucket reads its record anyway.
+      store::RunBatch batch{{}, {7, several_buckets ? 2U : 1U}};
+      for (uint32_t i = 0; i < 40; ++i) {
+        Operation& op = batch.operations.emplace_back();
+        op.kind = Operation::Kind::kDelete;
+        op.bucket = several_buckets && i % 2 == 0 ? "second" : bucket;
+        op.key = std::to_string(i);
+      }
+      const auto first = one->ask(batch, c.in(5s));
+      ASSERT_TRUE(first.ok()) << first.status().to_string();
+      for (Router* const through : {one.get(), two.get(), router.get()})
+        EXPECT_EQ(through->ask(batch, c.in(5s)).value().results, first->results) << bucket;
+      one->stop();
+      two->stop();
+      ASSERT_TRUE(c.world.sleep_for(1s).ok());
+    }
+  });
+}
+
 TEST_F(TransactionsTest, ANamedRefusalIsStoredIfAnotherShardCannotBeAsked) {
   run([&] {
     ASSERT_TRUE(transact({write(key_in(2), "2")}).ok());
