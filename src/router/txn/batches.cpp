@@ -14,6 +14,8 @@ namespace drumlin::router {
 namespace {
 
 constexpr size_t kBatchesAtOnce = 16;
+// A retry replays the refused rounds of all earlier attempts, and needs further ones of its own.
+constexpr int kRoundsWithId = 32;
 
 Status partly_done(const Status& why) {
   return {Code::kOutcomeUnknown, "only a part is done: " + why.message()};
@@ -60,9 +62,9 @@ Result<shard::Reply> first_reply(ShardClient& shards, uint32_t shard, shard::Req
   return shard::decode_reply(first.reply);
 }
 
-// The reply has the results of all entries. Over a quota, it only collects stored replies.
+// The reply has the results of all entries. With a `refusal`, it only collects stored replies.
 Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part,
-                                 shard::RequestDigest request, int round, const Status& over_quota,
+                                 shard::RequestDigest request, int round, const Status& refusal,
                                  Instant deadline) {
   part.entry_ends.push_back(part.operations.size());
   shard::Reply all;
@@ -72,8 +74,8 @@ Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part
     const shard::RequestDigest name = entry_name(request, round, places);
     shard::Command command = command_of(shard::Batch{take_entry(part, first, end), false, name});
     command.author = part.author;
-    auto reply = over_quota.ok() ? shards.write(shard, command, deadline)
-                                 : first_reply(shards, shard, name, over_quota, deadline);
+    auto reply = refusal.ok() ? shards.write(shard, command, deadline)
+                              : first_reply(shards, shard, name, refusal, deadline);
     if (!reply.ok() && first > 0) return partly_done(reply.status());
     DRUMLIN_TRY(reply.status());
     if (first == 0) all.results = std::move(reply->results);
@@ -85,6 +87,25 @@ Result<shard::Reply> write_batch(ShardClient& shards, uint32_t shard, Part& part
 }
 
 }  // namespace
+
+// A shard stores its refusal under the name of the entry. So a round is not spent on partitions
+// that a deletion has closed in the last one, and that may still be closed.
+Status TransactionRequests::prepare_closed(const std::vector<store::Operation>& operations,
+                                           const std::vector<shard::OperationResult>& last,
+                                           Parts& parts, Instant deadline) {
+  std::map<std::string, std::set<uint32_t>> closed;  // shards, by bucket
+  for (size_t i = 0; i < operations.size(); ++i) {
+    if (last[i].detail != shard::Detail::kRowClosed) continue;
+    const store::Operation& op = operations[i];
+    closed[op.bucket].insert(access_.shard_of(parts.records.at(op.bucket), op.key));
+  }
+  for (const auto& [bucket, shards] : closed) {
+    const shard::BucketRecord& record = parts.records.at(bucket);
+    if (record.state == shard::BucketState::kDeleting) parts.refusal = too_many_changes();
+    DRUMLIN_TRY(buckets_.complete_change_in(record, shards, deadline));
+  }
+  return {};
+}
 
 Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
                                                   const store::Call& call) {
@@ -128,6 +149,8 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
         return {};
       }
     }
+    if (request.request && round > 0)
+      DRUMLIN_TRY(prepare_closed(request.operations, out.results, parts, call.deadline));
     std::vector<std::pair<uint32_t, Part>> each(std::make_move_iterator(parts.by_shard.begin()),
                                                 std::make_move_iterator(parts.by_shard.end()));
     std::vector<Result<shard::Reply>> replies(each.size(), Status(Code::kCancelled));
@@ -135,8 +158,8 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
       auto& [shard, part] = each[i];
       for (size_t& place : part.places)
         place = rest[place];
-      replies[i] = write_batch(shards_, shard, part, request.request, round, parts.over_quota,
-                               call.deadline);
+      replies[i] =
+          write_batch(shards_, shard, part, request.request, round, parts.refusal, call.deadline);
     });
     DRUMLIN_TRY(failure_of_batch(replies));
     rest.clear();
@@ -151,10 +174,10 @@ Result<store::Transacted> TransactionRequests::on(store::RunBatch& request,
     return {};
   };
   start();
+  const int max_tries = request.request ? kRoundsWithId : kFreshRecords;
   bool some_done = false;
   for (int tries = 0; !rest.empty(); ++tries) {
-    const Status failure =
-        tries < kFreshRecords ? run_round(/*fresh=*/tries > 0) : too_many_changes();
+    const Status failure = tries < max_tries ? run_round(/*fresh=*/tries > 0) : too_many_changes();
     some_done = some_done || rest.size() < request.operations.size();
     if (failure.ok()) continue;
     return some_done && !failure.is(Code::kOutcomeUnknown) ? partly_done(failure) : failure;

@@ -140,7 +140,7 @@ Result<TransactionRequests::Parts> TransactionRequests::parts_of(
   if (!fresh && room.status().is(Reason::kOverQuota))
     return parts_of(operations, call, true, purpose);
   if (purpose == Purpose::kRepeatableBatch && room.status().is(Reason::kOverQuota)) {
-    out.over_quota = room.status();
+    out.refusal = room.status();
     return out;
   }
   DRUMLIN_ASSIGN(out.room, std::move(room));

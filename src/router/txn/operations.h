@@ -35,7 +35,8 @@ struct TransactionRequests::Parts {
   std::map<std::string, shard::BucketRecord> records;  // of the operations' buckets, by name
   size_t indexed_bytes = 0;
   Quotas::Reservation room;
-  Status over_quota;  // only for kRepeatableBatch, whose retry needs no room
+  // Only for kRepeatableBatch: why nothing may be written. A retry still gets its stored replies.
+  Status refusal;
 };
 
 // Whether the shard has refused the operation because the bucket's record is outdated.

@@ -65,6 +65,9 @@ class TransactionRequests {
   };
   Result<Parts> parts_of(const std::vector<store::Operation>& operations, const store::Call& call,
                          bool fresh, Purpose purpose);
+  Status prepare_closed(const std::vector<store::Operation>& operations,
+                        const std::vector<shard::OperationResult>& last, Parts& parts,
+                        Instant deadline);
   Status add_ranges(const std::vector<store::RangeOperation>& ranges, const store::Call& call,
                     bool fresh, Parts& parts);
   Result<shard::Addition> addition_of(const store::Operation& op, const store::Call& call,

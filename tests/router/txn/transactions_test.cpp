@@ -284,6 +284,27 @@ TEST_F(TransactionsTest, ABatchIsAppliedOnceWhicheverRecordItsAttemptsHaveCached
   });
 }
 
+TEST_F(TransactionsTest, ABatchThatMetARefusedDeletionIsCompletedByItsRetry) {
+  run([&] {
+    ASSERT_TRUE(transact({write(key_in(1), "old")}).ok());
+    const shard::BucketRecord before = *c.record("b");
+    const auto client = c.client();
+    // The driver of the deletion stalls after it has closed one empty partition.
+    ASSERT_TRUE(client->write(0, command_of(shard::BeginDelete{"b"}), c.in(5s)).ok());
+    const shard::CloseRowIfEmpty close{{"b", before.incarnation, c.record("b")->epoch}};
+    ASSERT_TRUE(client->write(4, command_of(close), c.in(5s)).ok());
+    const store::RunBatch batch{{write(key_in(1), "1"), write(key_in(4), "4")}, {7, 1}};
+    EXPECT_TRUE(router->ask(batch, c.in(5s)).is(Code::kOutcomeUnknown));
+    ASSERT_TRUE(transact({write(key_in(1), "later")}).ok());
+
+    EXPECT_TRUE(router->delete_bucket("b", c.in(5s)).is(Code::kFailedPrecondition));
+    const auto retry = router->ask(batch, c.in(5s));
+    ASSERT_TRUE(retry.ok()) << retry.status().to_string();
+    EXPECT_EQ(get(key_in(1)), "later");
+    EXPECT_EQ(get(key_in(4)), "4");
+  });
+}
+
 TEST_F(TransactionsTest, ANamedRefusalIsStoredIfAnotherShardCannotBeAsked) {
   run([&] {
     ASSERT_TRUE(transact({write(key_in(2), "2")}).ok());
