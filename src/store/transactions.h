@@ -64,7 +64,7 @@ struct Transacted {
   // kOk: all was done. kFailedPrecondition: nothing was, as `results` say.
   Code outcome = Code::kOk;
   // One per operation. A refused one has kFailedPrecondition, or kNotFound if its condition
-  // required an object, and the current version.
+  // required an object, and the current version. Others may then be `skipped`.
   std::vector<shard::OperationResult> results;
   std::vector<TransactionStep> steps;  // in the order of their answers, if they were asked for
   std::string note = {};               // under a name: Transact::note of the first transaction

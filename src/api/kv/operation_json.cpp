@@ -424,6 +424,7 @@ Status OperationsReader::add(std::string_view list, const json::object& item) {
   if (out_.is_read.back()) {
     out_.reads.push_back({std::move(op.bucket), std::move(op.key)});
   } else {
+    out_.checks_absence.push_back(is_check(op) && op.when.absent);
     out_.others.add(std::move(op));
   }
   return {};
@@ -441,6 +442,7 @@ Status OperationsReader::add_to_transaction(std::string_view list, store::Operat
       return wrong_in(list, op,
                       "say \"version\", \"created\", \"absent\" or \"present\", and no value");
     if (out_.conditions++ == kMaxOperations) return too_many_operations();
+    out_.checks_absence.push_back(op.when.absent);
   } else {
     if (is_check(op)) {
       return wrong_in(

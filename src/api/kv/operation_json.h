@@ -32,6 +32,9 @@ struct Operations {
   OperationList others;
   size_t conditions = 0;
   std::vector<bool> is_read;  // of a batch: for each of its operations
+  // For each condition of a transaction, or each of `others` of a batch: it writes nothing, and
+  // demands that its key is absent.
+  std::vector<bool> checks_absence;
   std::vector<store::RangeOperation> ranges;
   // By "reads", "conditions" and "writes": the positions of ranges, and their indexes in `ranges`.
   std::map<std::string, std::map<size_t, size_t>, std::less<>> ranges_in;

@@ -136,8 +136,12 @@ std::string_view error_of(shard::Detail refusal) {
   return refusal == shard::Detail::kNotANumber ? "NotANumber" : "PreconditionFailed";
 }
 
-json::object object_of(const shard::OperationResult& result) {
+// `checks_absence`: the operation is only the condition that its key is absent.
+json::object object_of(const shard::OperationResult& result, bool checks_absence = false) {
   json::object out;
+  if (result.skipped) return out;
+  // The shard tells the version of its last delete, which is not one of this key.
+  if (checks_absence && result.code == Code::kOk) return {{"version", 0}, {"absent", true}};
   if (result.code != Code::kOk) out["error"] = error_of(result.detail);
   if (result.code == Code::kNotFound) {
     out["absent"] = true;
@@ -294,7 +298,9 @@ Status run_batch(const KvCall& call, const Operations& parsed, OperationResults&
   size_t next_write = 0;
   JsonWriter out(call, 200);
   out.add_list("results", parsed.is_read.size(), [&](size_t i) {
-    return parsed.is_read[i] ? reads.at(next_read++) : object_of(results[next_write++]);
+    if (parsed.is_read[i]) return reads.at(next_read++);
+    const size_t write = next_write++;
+    return json::value(object_of(results[write], parsed.checks_absence[write]));
   });
   out.finish();
   return {};
@@ -459,7 +465,7 @@ class TransactionRun {
     JsonWriter out(call_, committed ? 200 : refused);
     out.add("committed", committed);
     add_results(out, "conditions", parsed_.conditions, done,
-                [&](size_t i) { return object_of(done.results[i]); });
+                [&](size_t i) { return object_of(done.results[i], parsed_.checks_absence[i]); });
     add_results(out, "writes", parsed_.others.size() - parsed_.conditions, done, [&](size_t i) {
       // A write that was not done has no version, only maybe a condition that did not hold.
       const shard::OperationResult& result = done.results[parsed_.conditions + i];

@@ -128,7 +128,8 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
   const Instant deadline = call.deadline;
   const shard::RequestDigest name = request.name;
   store::Transacted out;
-  out.results.resize(all.size());
+  const shard::OperationResult skipped{.skipped = true};
+  out.results.resize(all.size(), skipped);
   if (parts.by_shard.empty() && !name) return Results{std::move(out.results)};
   if (parts.by_shard.size() == 1 && !name && request.ranges.empty()) {
     auto& [shard, part] = *parts.by_shard.begin();
@@ -157,14 +158,14 @@ Result<TransactionRequests::Results> TransactionRequests::transact(
     work->request = name;
     work->parts.try_emplace(work->anchor);
     places.try_emplace(work->anchor);
-    work->answer = [places, empty = out, source_checks, note = request.note,
+    work->answer = [places, empty = out, skipped, source_checks, note = request.note,
                     read_checks = request.read_checks, count = request.ranges.size()](
                        const Transactions::Votes& votes, Transactions::Ranges ranges) {
       store::Transacted each = empty;
       for (const auto& [shard, vote] : votes)
         put_results(vote, places.at(shard), each);
       // An outdated bucket record, beside a failed condition, is no second failed condition.
-      std::ranges::replace_if(each.results, stale, shard::OperationResult());
+      std::ranges::replace_if(each.results, stale, skipped);
       auto visible = source_checks.client_results(std::move(each.results));
       const auto failed = [](const shard::OperationResult& one) { return one.code != Code::kOk; };
       if (!visible || std::ranges::any_of(std::span(*visible).last(read_checks), failed))

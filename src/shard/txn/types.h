@@ -113,11 +113,14 @@ struct OperationResult {
   uint64_t version = 0;                    // as Reply::version
   std::optional<NamedVersion> named = {};  // as Reply::named
   std::string sum = {};                    // of an Addition
+  // Set only by coordinators: the transaction was refused before this operation's shard had voted.
+  bool skipped = false;
   bool operator==(const OperationResult&) const = default;
   void fields(auto& a) {
     a(code, detail, version);
     a.added(1, named, kConfiguration);
     a.added(2, sum, kKeyPrimitives);
+    a.added(3, skipped);
   }
 };
 

@@ -328,5 +328,41 @@ TEST_F(KvTest, ALongRangeReportsWhereItFailed) {
   });
 }
 
+TEST_F(KvTest, AConditionIsReportedAsItWasFoundOrNotAtAll) {
+  run([&] {
+    json::array conditions;
+    for (const std::string key : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
+      put(key, "1");
+      conditions.push_back(json::object{{"key", key}, {"version", 1}});
+    }
+    // Only the first shard with keys votes in time.
+    int prepares = 0;
+    c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+      const auto* const prepare = get_if<shard::Prepare>(&command.payload);
+      if (prepare != nullptr && (prepare->operations.empty() || prepares++ > 0))
+        c.world.sleep_for(50ms).ignore();
+    };
+    const std::string request = json::serialize(
+        json::object{{"name", "t"}, {"namespace", "n"}, {"conditions", conditions}});
+    const auto refused = ask("POST", "/v1/transactions", request);
+    ASSERT_EQ(refused.head.status, 412) << refused.body;
+    const json::array results = json::parse(refused.body).at("conditions").as_array();
+    for (const json::value& each : results)
+      EXPECT_TRUE(each.as_object().empty() || each.as_object().contains("error")) << refused.body;
+    EXPECT_TRUE(object("/v1/transactions/t").at("results").as_array() == results);
+    ASSERT_TRUE(c.world.sleep_for(1s).ok());
+    c.before_apply = nullptr;
+
+    ASSERT_EQ(status("DELETE", "/v1/kv/n/a"), 204);
+    for (const auto& [target, list] :
+         {std::pair("/v1/transactions", "conditions"), std::pair("/v1/batch", "operations")}) {
+      const auto held = ask(
+          "POST", target,
+          R"({"namespace": "n", ")" + std::string(list) + R"(": [{"key": "a", "absent": true}]})");
+      EXPECT_TRUE(held.body.contains(R"([{"version":0,"absent":true}])")) << held.body;
+    }
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::api
