@@ -32,7 +32,7 @@ struct Operation {
     std::string bucket;
     std::string key;
     uint64_t version = 0;  // the required version; 0: any
-    bool moves = false;    // the source is deleted, and the new object keeps its date
+    bool moves = false;    // the source is deleted; in a bucket the object keeps its date
   };
   Kind kind = Kind::kCheck;
   std::string bucket;

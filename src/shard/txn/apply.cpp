@@ -68,6 +68,19 @@ void keep_expiry(const Context& c, const Operation& op, const Evaluation& judged
   modified = expires - left - c.ahead();
 }
 
+// A value that a transaction moves is dated like any write, or conditions on its date would miss
+// the change. Its expiry is its date plus its time to live, and stays.
+void date_move(const Context& c, const Operation& op, ObjectAttributes& attributes,
+               std::optional<WallTime>& modified) {
+  if (!op.modified || c.state.level < kDatedMoves || !is_namespace(op.bucket)) return;
+  if (attributes.ttl_ms == 0) return modified.reset();
+  const int64_t age_ms =
+      std::chrono::floor<std::chrono::milliseconds>(c.date() - *op.modified).count();
+  const int64_t used_ms = std::min(age_ms, static_cast<int64_t>(attributes.ttl_ms) - 1);
+  modified = *op.modified + std::chrono::milliseconds(used_ms);
+  attributes.ttl_ms = static_cast<uint64_t>(static_cast<int64_t>(attributes.ttl_ms) - used_ms);
+}
+
 // Whether the fields of restores, counters and ranges are used as types.h says.
 bool is_well_formed(const Context& c, const Operation& op, bool prepares) {
   using Kind = Operation::Kind;
@@ -161,7 +174,7 @@ void describe(Context& c, const ObjectName& name, ObjectRecord before,
   update_metadata(c, name, std::move(before), std::move(after), named, Change::Aspect::kAll);
 }
 
-Status execute(Context& c, const Operation& op, Evaluation& judged) {
+Status execute(Context& c, const Operation& op, Evaluation& judged, bool in_transaction) {
   DRUMLIN_CHECK(judged.ok(), "a refused operation is executed");
   if (op.kind == Operation::Kind::kCheck) return {};
   if (op.restored) {
@@ -182,6 +195,8 @@ Status execute(Context& c, const Operation& op, Evaluation& judged) {
   DRUMLIN_ASSIGN(Stored stored, store_body(c, op, judged));
   ObjectAttributes attributes = op.attributes;
   keep_expiry(c, op, judged, attributes, stored.modified);
+  // A restore is no transaction, and keeps the dates.
+  if (in_transaction) date_move(c, op, attributes, stored.modified);
   return write_object(c, ObjectName::of(op), judged.take_found(), std::move(attributes), stored,
                       judged.as);
 }
@@ -211,7 +226,7 @@ Result<Reply> apply_in_sequence(Context& c, const Batch& batch) {
     if (judged.result.detail == Detail::kValueApart) postponed.emplace(op.incarnation, op.key);
     if (postponed.contains({op.incarnation, op.key}))
       judged.result = {Code::kAborted, Detail::kValueApart};
-    if (judged.ok()) DRUMLIN_TRY(execute(c, op, judged));
+    if (judged.ok()) DRUMLIN_TRY(execute(c, op, judged, /*in_transaction=*/false));
     reply.results.push_back(judged.result);
   }
   return reply;
@@ -380,7 +395,7 @@ Result<Reply> apply(Context& c, const Batch& batch) {
     c.applied.changes.reserve(judged.size());
     for (size_t i = 0; i < judged.size(); ++i) {
       const Operation& op = batch.operations[i];
-      DRUMLIN_TRY(execute(c, op, judged[i]));
+      DRUMLIN_TRY(execute(c, op, judged[i], /*in_transaction=*/true));
       if (op.kind != Operation::Kind::kCheck) ++writes[op.incarnation];
     }
     // A listing may read one shard several times, and must not see half of the batch.
@@ -430,6 +445,7 @@ Result<Reply> apply(Context& c, const Prepare& prepare) {
       write.body = stored.body;
       write.modified = stored.modified;
       keep_expiry(c, op, judged[i], write.attributes, write.modified);
+      date_move(c, op, write.attributes, write.modified);
     }
     prepared.writes.push_back(std::move(write));
   }

@@ -84,10 +84,12 @@ struct Operation {
   uint64_t epoch = 0;
   std::string key;
   Precondition when;
-  ObjectAttributes attributes;                      // kPut, kDescribe
-  std::string_view body;                            // kPut; not owned
-  std::vector<LargePiece> large = {};               // kPut: instead of `body`
-  std::optional<WallTime> modified = std::nullopt;  // kPut: the object keeps this date
+  ObjectAttributes attributes;         // kPut, kDescribe
+  std::string_view body;               // kPut; not owned
+  std::vector<LargePiece> large = {};  // kPut: instead of `body`
+  // kPut: the object keeps this date. A value in a transaction only keeps the expiry that follows
+  // from it, from level kDatedMoves on.
+  std::optional<WallTime> modified = std::nullopt;
   // In a Batch: kPut, or kDelete for a delete marker. Does nothing if the key has that version.
   std::optional<RestoredVersion> restored = {};
   std::optional<Addition> add = {};  // kPut: instead of `body`

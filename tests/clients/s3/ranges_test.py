@@ -4,6 +4,7 @@ import base64
 import json
 import random
 import threading
+import time
 import typing
 import unittest
 import urllib.error
@@ -277,6 +278,24 @@ class Ranges(RangeTest):
         self.put({"lock": "another"})
         self.assertEqual(self.transact(0, "", **fenced)[0], 412)
         self.assertGreater(self.page(prefix="lock")["keys"][0]["created"], token)
+
+    def test_a_moved_value_has_the_date_of_the_move_and_keeps_its_expiry(self) -> None:
+        def times(key: str) -> tuple[str, str | None]:
+            with self.world.open(self.request("GET", f"/v1/kv/{self.space}/{key}")) as answer:
+                return self.page(prefix=key)["keys"][0]["modified"], answer.headers["X-Drumlin-Expires"]
+
+        self.space = "moved"
+        self.assertEqual(self.ask("PUT", "/v1/kv/moved?partitions=1")[0], 201)
+        # With an id the transaction takes two phases.
+        for ttl, request_id in ("", ""), ("", "move"), ("?ttl=1h", ""), ("?ttl=1h", "move-ttl"):
+            with self.subTest(ttl=ttl, request_id=request_id):
+                self.assertEqual(self.ask("PUT", f"/v1/kv/moved/from{ttl}", {})[0], 204)
+                written, expires = times("from")
+                time.sleep(0.02)
+                self.assertEqual(self.transact(0, request_id, writes=[{"key": "to", "move_from": {"key": "from"}}])[0],
+                                 200)
+                self.assertGreater(times("to")[0], written)
+                self.assertEqual(times("to")[1], expires)
 
     def test_deletion_by_prefix(self) -> None:
         for first in (0, 6000):

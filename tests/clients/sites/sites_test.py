@@ -454,7 +454,8 @@ class BadDays(WithSites):
         def write(*writes: object) -> None:
             self.api(self.first, 200, "POST", "/v1/transactions", {"namespace": "keys", "writes": writes})
 
-        self.start(settings={"site.feed_bytes": "8192"})
+        # Up to this level a moved value keeps its date.
+        self.start(settings={"site.feed_bytes": "8192", "cluster.features": "31"})
         self.api(self.first, 201, "PUT", "/v1/kv/keys?partitions=1")
         write({"key": "a", "value": "A" * 3000}, {"key": "b", "value": "B" * 3000})
         write({"key": "k", "move_from": {"key": "a"}})
