@@ -58,6 +58,12 @@ std::string bytes_of(shard::RequestDigest digest) {
   return out;
 }
 
+Status id_in_use() {
+  return {Code::kAlreadyExists,
+          "nothing was done: this x-drumlin-request-id was used for another request; give each "
+          "write a new id"};
+}
+
 Result<std::string> RequestIds::remember(shard::RequestDigest name, std::string text) const {
   DRUMLIN_ASSIGN(const Blob first, store_.ask(store::Remember{name, std::move(text)},
                                               store::for_front(after(runtime_.clock(), timeout_))));
@@ -72,9 +78,7 @@ Result<std::string> RequestIds::bind(uint64_t user, std::string_view id,
   if (first.is(Code::kOutcomeUnknown)) return Status(Code::kUnavailable, first.status().message());
   DRUMLIN_TRY(first.status());
   if (first->starts_with(digest)) return first->substr(digest.size());
-  return Status(Code::kAlreadyExists,
-                "nothing was done: this x-drumlin-request-id was used for another request; give "
-                "each write a new id");
+  return id_in_use();
 }
 
 // Returns an empty string if no answer is stored for the request in time.

@@ -62,7 +62,8 @@ shard::RequestDigest name_for(uint64_t user, std::string_view kind, std::string_
                               std::string_view content = {});
 std::string bytes_of(shard::RequestDigest digest);
 
-// For the error of bind().
+// The error of bind() for another request, and its rule.
+Status id_in_use();
 inline constexpr ErrorRule kAlreadyUsed{Code::kAlreadyExists, 409, "AlreadyUsed"};
 
 }  // namespace drumlin::api

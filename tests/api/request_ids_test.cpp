@@ -118,6 +118,8 @@ TEST_F(Retries, AnIdIsForOneRequest) {
     EXPECT_EQ(keys("prefix="), "k ");
     EXPECT_EQ(value("k"), "v");
     EXPECT_EQ(status("PUT", "/v1/kv/n/k", {{"x-drumlin-request-id", "id"}}), 204) << "another user";
+    ASSERT_TRUE(send("ttl", "PUT", "/v1/kv/n/k?ttl=60000", "x").starts_with("204"));
+    EXPECT_TRUE(send("ttl", "PUT", "/v1/kv/n/k", "60000\nx").starts_with("409"));
   });
 }
 

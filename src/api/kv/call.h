@@ -75,9 +75,12 @@ struct KvCall : RouteCall {
   std::string_view request_id() const {
     return exchange.head().headers.get(store::kRequestIdHeader);
   }
-  // Refuses the request if its id is bound to another. Yields.
-  Status bind_id(shard::RequestDigest request) const {
-    return translate(ids().bind(who.user, request_id(), request).status(), {kAlreadyUsed});
+  // Refuses the request if its id is bound to another. `detail` tells requests with one digest
+  // apart; earlier releases bind none. Yields.
+  Status bind_id(shard::RequestDigest request, std::string_view detail = {}) const {
+    const auto first = ids().bind(who.user, request_id(), request, detail);
+    const bool differs = first.ok() && !first->empty() && *first != detail;
+    return translate(differs ? id_in_use() : first.status(), {kAlreadyUsed});
   }
   // Waits until the user's share of memory has room. Fails with kExhausted.
   Result<store::Memory> take_memory(uint64_t bytes) const {

@@ -125,19 +125,22 @@ Result<store::Written> read_then_write(const KvCall& call, Write write) {
 }
 
 // Returns the digest of a request with an id. `content`: all that the write would store.
+// `detail`: as in KvCall::bind_id().
 Result<shard::RequestDigest> bind_write(const KvCall& call, std::string_view content,
-                                        const shard::Precondition& when) {
+                                        const shard::Precondition& when,
+                                        std::string_view detail = {}) {
   const std::string_view id = call.request_id();
   if (id.empty()) return shard::RequestDigest();
   const std::string sender = "user " + std::to_string(call.who.user);
   const shard::RequestDigest out = store::digest_of(
       {sender, id, call.exchange.head().method, call.bucket, call.key, content}, when);
-  DRUMLIN_TRY(call.bind_id(out));
+  DRUMLIN_TRY(call.bind_id(out, detail));
   return out;
 }
 
 template <typename Write>
-Result<Response> run_write(const KvCall& call, Write write, std::string_view content) {
+Result<Response> run_write(const KvCall& call, Write write, std::string_view content,
+                           std::string_view detail = {}) {
   const http::RequestHead& request = call.exchange.head();
   WriteCondition condition = write_condition_of(request.headers);
   DRUMLIN_ASSIGN(condition.when.created, read_if_created(call));
@@ -147,7 +150,7 @@ Result<Response> run_write(const KvCall& call, Write write, std::string_view con
         "or If-None-Match: *, and no other condition");
   }
   write.terms.when = condition.when;
-  DRUMLIN_ASSIGN(write.terms.request, bind_write(call, content, condition.when));
+  DRUMLIN_ASSIGN(write.terms.request, bind_write(call, content, condition.when, detail));
   DRUMLIN_ASSIGN(const auto written,
                  condition.needs_read ? read_then_write(call, write) : call.ask(std::move(write)));
   if (written.outcome != store::Written::Outcome::kDone) return refuse_condition(call);
@@ -276,7 +279,9 @@ Result<Response> put_value(const KvCall& call) {
   if (*ttl != 0) content.append(std::to_string(*ttl)).append("\n");
   if (request.headers.has(store::kRequestIdHeader)) content.append(*body);
   put.body = Blob(std::move(*body));
-  return run_write(call, std::move(put), content);
+  // The content does not show whether a number is the time to live or begins the body. It cannot
+  // change, since a retry may reach an earlier release.
+  return run_write(call, std::move(put), content, *ttl != 0 ? "ttl" : "no ttl");
 }
 
 Result<Response> delete_value(const KvCall& call) {
