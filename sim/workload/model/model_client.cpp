@@ -77,6 +77,36 @@ bool ModelClient::upload(const std::string& key, size_t bytes) {
   return true;
 }
 
+// Whether the request has succeeded.
+bool ModelClient::ask_once(std::string_view method, const std::string& target,
+                           const std::string& body, const http::Headers& headers) {
+  request_ = fmt::format("{} {} {}", method, target, body);
+  answer_ = api_.ask(method, target, body, headers);
+  return answer_.status / 100 == 2;
+}
+
+// False also without a definite answer.
+bool ModelClient::repeats_answer(const std::string& target, const std::string& body,
+                                 const http::Headers& id, const std::string& first) {
+  ask_once("POST", target, body, id);
+  return answer_.is_definite() && !answer_.is("ConcurrentChange") &&
+         require(answer_.body == first, "a retry must get the first answer, " + first);
+}
+
+// The namespace is not in the model. The first failure ends this, because a late attempt could
+// delete or create the namespace at any time.
+void ModelClient::retry_around_deletion() {
+  const std::string space = "/v1/kv/model-gone";
+  const std::string writes = R"({"namespace":"model-gone","writes":[{"key":"a","delete":true}]})";
+  const http::Headers id = with_id();
+  if (!ask_once("PUT", space + "?partitions=1")) return;
+  if (!ask_once("POST", "/v1/transactions", writes, id)) return;
+  const std::string committed = answer_.body;
+  api_.next_node();
+  if (!ask_once("DELETE", space)) return;
+  repeats_answer("/v1/transactions", writes, id, committed);
+}
+
 bool ModelClient::open(const bool& stopped) {
   uint32_t partitions = 1U << (2 * rng().below(3));
   while (partitions > plan_.shards)
@@ -88,6 +118,7 @@ bool ModelClient::open(const bool& stopped) {
     const S3Answer made = ask_s3("PUT", fmt::format("/{}", bucket));
     if (made.code != "BucketAlreadyOwnedByYou" && !require_status(200)) return false;
   }
+  if (!stopped && rng().chance(1, 2)) retry_around_deletion();
   ask_s3("PUT", fmt::format("/{}?versioning", kModelStores[KeyModel::kVersioned]),
          "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
   // Three such values must fit the 64 KiB that a request with an id may read.

@@ -67,6 +67,11 @@ class ModelClient {
   bool require(bool holds, std::string_view what);
   bool require_status(int status);
   bool upload(const std::string& key, size_t bytes);
+  bool ask_once(std::string_view method, const std::string& target, const std::string& body = {},
+                const http::Headers& headers = {});
+  bool repeats_answer(const std::string& target, const std::string& body, const http::Headers& id,
+                      const std::string& first);
+  void retry_around_deletion();
   Store draw_store();
   Place draw_place();
   static std::string parameter_of(Store store);
