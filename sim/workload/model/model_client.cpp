@@ -102,9 +102,20 @@ void ModelClient::retry_around_deletion() {
   if (!ask_once("PUT", space + "?partitions=1")) return;
   if (!ask_once("POST", "/v1/transactions", writes, id)) return;
   const std::string committed = answer_.body;
+  const uint32_t with_old_record = api_.node();
   api_.next_node();
   if (!ask_once("DELETE", space)) return;
-  repeats_answer("/v1/transactions", writes, id, committed);
+  if (!repeats_answer("/v1/transactions", writes, id, committed)) return;
+
+  if (plan_.shards < 4 || !ask_once("PUT", space + "?partitions=4")) return;
+  const std::string values = R"({"namespace":"model-gone","operations":[{"key":"a","value":"1"},)"
+                             R"({"key":"b","value":"1"},{"key":"c","value":"1"},)"
+                             R"({"key":"d","value":"1"}]})";
+  const http::Headers batch_id = with_id();
+  api_.use_node(with_old_record);
+  if (!ask_once("POST", "/v1/batch", values, batch_id)) return;
+  const std::string written = answer_.body;
+  repeats_answer("/v1/batch", values, batch_id, written);
 }
 
 bool ModelClient::open(const bool& stopped) {
