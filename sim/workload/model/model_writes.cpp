@@ -131,7 +131,7 @@ void ModelClient::check_result(const Operation& op, const boost::json::object& r
   if (!require(result.contains("error") != model_.allows(op), "the model has another outcome"))
     return;
   const KeyModel::Value* const now = model_.find(op.place);
-  if (result.contains("error") || (op.kind == WriteKind::kCheck && now != nullptr))
+  if (result.contains("error") || op.kind == WriteKind::kCheck)
     require(version_of_result(result) == (now == nullptr ? 0 : now->version), "a wrong version");
 }
 
@@ -199,8 +199,8 @@ void ModelClient::transaction() {
     const boost::json::value& result =
         i < conditions ? answer.at("conditions").at(i) : answer.at("writes").at(i - conditions);
     versions.push_back(version_of_result(result));
-    // Only the first refusal of a shard is certain to be reported.
-    if (i < conditions && (allowed || result.as_object().contains("error")))
+    // A refusal does not wait for the votes of other shards.
+    if (i < conditions && (allowed || !result.as_object().empty()))
       check_result(all[i], result.as_object());
   }
   if (!allowed) return;
