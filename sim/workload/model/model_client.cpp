@@ -8,7 +8,8 @@ namespace drumlin::sim {
 
 ModelClient::ModelClient(World& world, const Plan& plan, Cluster& cluster, Runtime& runtime,
                          ModelState& state)
-    : plan_(plan),
+    : world_(world),
+      plan_(plan),
       cluster_(cluster),
       state_(state),
       model_(state.model),

@@ -86,6 +86,7 @@ class ModelClient {
   void batch();
   void transaction();
   void check_result(const Operation& op, const boost::json::object& result);
+  void check_date(const std::string& key, WallTime sent);
   void check_steps(const boost::json::array& steps, bool committed);
   void commit(const std::vector<Operation>& operations, const std::vector<uint64_t>& versions);
 
@@ -103,6 +104,7 @@ class ModelClient {
   void check_change_value(const KeyModel::Change& expected, bool is_last,
                           const boost::json::object& change);
 
+  World& world_;
   const Plan& plan_;
   Cluster& cluster_;
   ModelState& state_;

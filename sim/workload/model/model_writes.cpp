@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/text/text.h"
+#include "base/text/utc.h"
 #include "sim/workload/model/model_client.h"
 
 namespace drumlin::sim {
@@ -189,6 +190,8 @@ void ModelClient::transaction() {
   const bool explains = rng().chance(1, 3);
   if (explains) request["explain"] = true;
   const bool allowed = std::ranges::all_of(all, [&](const auto& op) { return model_.allows(op); });
+  const bool dates_moves = plan_.older_levels == 0 && cluster_.serves_all_features();
+  const WallTime sent = world_.true_time();
   ask("POST", "/v1/transactions", boost::json::serialize(request),
       written.empty() ? http::Headers() : with_id());
   if (!require_status(allowed ? 200 : 412)) return;
@@ -207,6 +210,22 @@ void ModelClient::transaction() {
   for (size_t i = 0; i < reads.size(); ++i)
     check_value(reads[i], answer.at("reads").at(i).as_object());
   commit(all, versions);
+  for (const Operation& op : all) {
+    if (dates_moves && op.kind == WriteKind::kMove && op.place.store == KeyModel::kNamespace)
+      check_date(op.place.key, sent);
+  }
+}
+
+// `sent`: the true time at which the request that has written the key was first sent.
+void ModelClient::check_date(const std::string& key, WallTime sent) {
+  ask("GET", fmt::format("/v1/kv/{}?prefix={}&limit=1", kModelStores[0], key));
+  if (!require_status(200)) return;
+  const boost::json::array keys = boost::json::parse(answer_.body).at("keys").as_array();
+  if (!require(!keys.empty(), "a moved value is not listed")) return;
+  const auto date = parse_rfc3339(std::string(keys.front().at("modified").as_string()));
+  constexpr Duration kRounding = 2ms;
+  require(date && *date + kRounding >= sent - clock_error(cluster_),
+          "a value is dated before its move");
 }
 
 // A commit has a step that decided so, in an attempt that no shard has refused, or a staged attempt
