@@ -24,14 +24,30 @@ std::string cellar_door(uint32_t door) {
 }
 
 std::string policy_for_reading(std::string_view objects) {
-  return fmt::format(R"({{"Version":"2012-10-17","Statement":[)"
-                     R"({{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::{}"}},)"
-                     R"({{"Effect":"Allow","Action":"admin:ManageOwnKeys"}}]}})",
-                     objects);
+  return fmt::format(
+      R"({{"Version":"2012-10-17","Statement":[)"
+      R"({{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::{0}"}},)"
+      R"({{"Effect":"Allow","Action":"kv:GetValue","Resource":"arn:drumlin:kv:::{0}"}},)"
+      R"({{"Effect":"Allow","Action":["kv:ListKeys","kv:PutValue"],"Resource":"*"}},)"
+      R"({{"Effect":"Allow","Action":"admin:ManageOwnKeys"}}]}})",
+      objects);
 }
 
 std::string new_key_body(std::string_view access_key, std::string_view secret) {
   return fmt::format(R"({{"access_key":"{}","secret_key":"{}"}})", access_key, secret);
+}
+
+// Each way to read needs the permission for the door. The transactions also write.
+ApiClient::Answer read_door(ApiClient& api, uint32_t door, bool may_write, http::Headers headers) {
+  const uint64_t way = may_write ? api.rng.below(6) : 5;
+  if (way > 0) return api.ask("GET", "/v1/s3/" + cellar_door(door), {}, headers);
+  // All credentials of the user share the id, so most get the stored answer of another.
+  headers.append("x-drumlin-request-id", fmt::format("door-{}", door));
+  return api.ask("POST", "/v1/transactions",
+                 fmt::format(R"({{"namespace":"cellar","reads":[{{"prefix":"door-{}"}}],)"
+                             R"("writes":[{{"key":"seen","value":"1"}}]}})",
+                             door),
+                 headers);
 }
 
 // Null unless the credentials fit a key that is enabled, of a user who is.
@@ -107,8 +123,11 @@ bool OwnKeysWorkload::prepare(ApiClient& api) {
     }
   };
   put("/v1/s3/cellar", {});
-  for (uint32_t door = 0; door < kCellarDoors; ++door)
+  put("/v1/kv/cellar?partitions=1", {});
+  for (uint32_t door = 0; door < kCellarDoors; ++door) {
     put("/v1/s3/" + cellar_door(door), "open");
+    put("/v1/kv/" + cellar_door(door), "open");
+  }
   put("/v1/policies/holding", policy_for_reading("cellar/*"));
   return !stopped_;
 }
@@ -252,14 +271,14 @@ void OwnKeysWorkload::try_narrowed_session_of_root(ApiClient& api) {
 void OwnKeysWorkload::keep_reading(ApiClient& api) {
   while (changing_ && !stopped_) {
     const Caller caller = api.rng.chance(1, 3) ? Caller{present_key()} : api.rng.pick(callers_);
-    read(api, caller);
+    read(api, caller, /*may_write=*/true);
     (void)api.runtime.sleep_for(api.rng.duration_between(0ms, 200ms));
   }
 }
 
 void OwnKeysWorkload::read_with_all(ApiClient& api) {
   for (const Caller& caller : callers_)
-    read(api, caller);
+    read(api, caller, /*may_write=*/false);
 }
 
 std::set<int> OwnKeysWorkload::statuses_in(const UsersState& state, const Caller& caller,
@@ -278,7 +297,7 @@ std::set<int> OwnKeysWorkload::statuses_in(const UsersState& state, const Caller
   return out;
 }
 
-void OwnKeysWorkload::read(ApiClient& api, const Caller& caller) {
+void OwnKeysWorkload::read(ApiClient& api, const Caller& caller, bool may_write) {
   const auto door = static_cast<uint32_t>(api.rng.below(kCellarDoors));
   const bool temporary = !caller.token.empty();
   http::Headers headers;
@@ -287,8 +306,8 @@ void OwnKeysWorkload::read(ApiClient& api, const Caller& caller) {
   api.choose_node();
   const Instant asked = world_.now();
   const WallTime time = world_.true_time();
-  const ApiClient::Answer answer = api.ask("GET", "/v1/s3/" + cellar_door(door), {}, headers);
-  if (!answer.is_definite()) return;
+  const ApiClient::Answer answer = read_door(api, door, may_write, headers);
+  if (!answer.is_definite() || answer.is("ConcurrentChange")) return;
   cluster_.verdict().evaluated("keys");
   std::set<int> allowed;
   const auto explains = [&](const UsersState& state) {

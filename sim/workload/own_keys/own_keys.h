@@ -1,7 +1,7 @@
 // OwnKeysWorkload: one client changes a user's keys in every way of docs/KEYS.md, `key_steps`
 // times: expiry, narrowing policy, state and secret. The key and the user are deleted and created
 // again, often with the same secret. The key creates a second key, and temporary credentials.
-// Meanwhile other clients read objects with all credentials that there ever were.
+// Meanwhile other clients read objects and values with all credentials that there ever were.
 //
 //   keys  an answer that no state of the catalogue explains, from a second before the request on
 //         (CatalogueHistory); an acknowledged change that is in no state; a key that is wider than
@@ -58,7 +58,7 @@ class OwnKeysWorkload final : public Workload {
   void try_narrowed_session_of_root(ApiClient& api);
   void keep_reading(ApiClient& api);
   void read_with_all(ApiClient& api);
-  void read(ApiClient& api, const Caller& caller);
+  void read(ApiClient& api, const Caller& caller, bool may_write);
   // What a read of the object may get in this state. `asked`: when it was sent.
   std::set<int> statuses_in(const UsersState& state, const Caller& caller, uint32_t door,
                             WallTime asked) const;
