@@ -29,6 +29,7 @@ std::string policy_for_reading(std::string_view objects) {
       R"({{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::{0}"}},)"
       R"({{"Effect":"Allow","Action":"kv:GetValue","Resource":"arn:drumlin:kv:::{0}"}},)"
       R"({{"Effect":"Allow","Action":["kv:ListKeys","kv:PutValue"],"Resource":"*"}},)"
+      R"({{"Effect":"Allow","Action":["s3:ListBucket","s3:PutObject"],"Resource":"*"}},)"
       R"({{"Effect":"Allow","Action":"admin:ManageOwnKeys"}}]}})",
       objects);
 }
@@ -40,7 +41,14 @@ std::string new_key_body(std::string_view access_key, std::string_view secret) {
 // Each way to read needs the permission for the door. The transactions also write.
 ApiClient::Answer read_door(ApiClient& api, uint32_t door, bool may_write, http::Headers headers) {
   const uint64_t way = may_write ? api.rng.below(6) : 5;
-  if (way > 0) return api.ask("GET", "/v1/s3/" + cellar_door(door), {}, headers);
+  if (way > 1) return api.ask("GET", "/v1/s3/" + cellar_door(door), {}, headers);
+  if (way == 1) {
+    return api.ask("POST", "/v1/transactions",
+                   fmt::format(R"({{"writes":[{{"bucket":"cellar","key":"copy",)"
+                               R"("copy_from":{{"bucket":"cellar","key":"door-{}"}}}}]}})",
+                               door),
+                   headers);
+  }
   // All credentials of the user share the id, so most get the stored answer of another.
   headers.append("x-drumlin-request-id", fmt::format("door-{}", door));
   return api.ask("POST", "/v1/transactions",
@@ -124,8 +132,10 @@ bool OwnKeysWorkload::prepare(ApiClient& api) {
   };
   put("/v1/s3/cellar", {});
   put("/v1/kv/cellar?partitions=1", {});
+  // The first object has chunks, where that takes few bytes.
+  const std::string large(plan_.inline_bytes <= 16384 ? plan_.inline_bytes + 1 : 1, 'o');
   for (uint32_t door = 0; door < kCellarDoors; ++door) {
-    put("/v1/s3/" + cellar_door(door), "open");
+    put("/v1/s3/" + cellar_door(door), door == 0 ? large : "open");
     put("/v1/kv/" + cellar_door(door), "open");
   }
   put("/v1/policies/holding", policy_for_reading("cellar/*"));
