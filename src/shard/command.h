@@ -48,7 +48,8 @@ struct Session {
 
 // Each kind of command declares its `kTraits` (command_traits.h).
 
-// Objects. (incarnation, epoch) are the bucket's as the sender knows them.
+// Objects. (incarnation, epoch) are the bucket's as the sender knows them. kRetained: the write or
+// delete would replace a locked "null" version.
 struct Put {
   static constexpr CommandTraits kTraits{"Put",
                                          kFirstRelease,

@@ -133,6 +133,7 @@ json::object object_of(const ReadValue& got) {
 }
 
 std::string_view error_of(shard::Detail refusal) {
+  if (refusal == shard::Detail::kRetained) return "ObjectLocked";
   return refusal == shard::Detail::kNotANumber ? "NotANumber" : "PreconditionFailed";
 }
 
@@ -332,6 +333,8 @@ Refusal why_refused(const Operations& parsed, const store::Transacted& done) {
     if (result.code == Code::kNotFound) why = "there is no key " + key;
     if (result.detail == shard::Detail::kNotANumber)
       why = "the value of key " + key + " is no decimal number, or the sum has over 36 digits";
+    if (result.detail == shard::Detail::kRetained)
+      why = "the write of key " + api::in_quotes(op.key) + " would replace a locked version";
     return {result.detail, "nothing was done: " + why};
   }
   for (size_t i = 0; i < done.ranges.size(); ++i) {
@@ -461,7 +464,7 @@ class TransactionRun {
     const bool committed = done.outcome == Code::kOk;
     if (committed && call_.note.wanted) results_ = done.results;
     const Refusal why = committed ? Refusal{{}, {}} : why_refused(parsed_, done);
-    const int refused = why.detail == shard::Detail::kNotANumber ? 409 : 412;
+    const int refused = error_of(why.detail) == "PreconditionFailed" ? 412 : 409;
     JsonWriter out(call_, committed ? 200 : refused);
     out.add("committed", committed);
     add_results(out, "conditions", parsed_.conditions, done,

@@ -240,6 +240,7 @@ class Appender {
     using enum store::Written::Outcome;
     if (written.outcome == kWrongOffset) return ErrorCode::kInvalidWriteOffset;
     if (written.outcome == kTooManyParts) return ErrorCode::kTooManyParts;
+    if (written.outcome == kRetained) return locked_error();
     if (written.outcome == kChanged) return ErrorCode::kOperationAborted;
     if (written.outcome == kKept) {
       return {ErrorCode::kEncryptionTypeMismatch,

@@ -416,6 +416,7 @@ Outcome<Response> copy_object(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const auto written, copying.write(in_place));
   if (!written.ok()) return bucket_error(written.status(), target.bucket);
   const store::Written& done = *written;
+  if (done.outcome == store::Written::Outcome::kRetained) return locked_error();
   if (done.outcome == store::Written::Outcome::kChanged) return ErrorCode::kOperationAborted;
   if (done.outcome != store::Written::Outcome::kDone) {
     if (!copying.terms.when.any()) return ErrorCode::kOperationAborted;  // by terms_for_bytes()

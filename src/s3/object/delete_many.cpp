@@ -189,6 +189,8 @@ void delete_together(Context& context, const Request& request, const shard::Buck
   for (size_t i = 0; i < entries.size(); ++i) {
     if (!done.ok()) {
       entries[i].error = bucket_error(done.status(), request.target.bucket);
+    } else if (done->results[i].detail == shard::Detail::kRetained) {
+      entries[i].error = locked_error();
     } else if (done->results[i].code != Code::kOk) {
       const bool gone = done->results[i].code == Code::kNotFound;
       entries[i].error = gone ? ErrorCode::kNoSuchKey : ErrorCode::kPreconditionFailed;

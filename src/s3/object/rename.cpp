@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text/uri.h"
+#include "s3/config/lock.h"
 #include "s3/protocol/conditions.h"
 #include "s3/protocol/operations.h"
 #include "s3/protocol/version_id.h"
@@ -114,6 +115,7 @@ struct Renaming {
       return std::optional(std::move(response));
     }
     if (!when.ok()) return when.error();
+    if (done->results.front().detail == shard::Detail::kRetained) return locked_error();
     const auto now = context.ask(store::GetObject{target.bucket, source});
     if (!now.ok()) return bucket_error(now.status(), target.bucket);
     if (!now->found) return no_source();

@@ -56,6 +56,9 @@ Result<Reply> apply(Context& c, const Append& append) {
   DRUMLIN_ASSIGN(FoundObject before, read_object(c, name));
   DRUMLIN_ASSIGN(Reply reply, judge_append(c, append, before));
   if (reply.code != Code::kOk) return reply;
+  DRUMLIN_ASSIGN(const NewVersion as, new_version(c, append.bucket));
+  DRUMLIN_ASSIGN(const bool locked, replaces_locked(c, name, before, as.versioning));
+  if (locked) return reply_of(Code::kPermissionDenied, Detail::kRetained, reply.version);
 
   uint32_t number = 1;
   if (append.extends()) {
@@ -82,7 +85,6 @@ Result<Reply> apply(Context& c, const Append& append) {
   c.write(c.keys.parts_of_object(stored.body), list);
 
   ObjectAttributes attributes = attributes_after(c, append, before, list.count());
-  DRUMLIN_ASSIGN(const NewVersion as, new_version(c, append.bucket));
   reply.version = c.version();
   reply.named = named_by(as, false);
   reply.message = attributes.etag;

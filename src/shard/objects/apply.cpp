@@ -247,13 +247,23 @@ Result<NewVersion> new_version_from(const Context& c, const std::string& bucket,
   return as;
 }
 
-Result<Reply> put_object(Context& c, const Put& put, const SourceVersion& source, Found before,
+// `write(as)` runs unless it would replace a locked version.
+template <typename Write>
+Result<Reply> unless_locked(const Context& c, const ObjectName& name, const SourceVersion& source,
+                            const Found& before, Write&& write) {
+  DRUMLIN_ASSIGN(const NewVersion as, new_version_from(c, name.bucket, source));
+  DRUMLIN_ASSIGN(const bool locked, replaces_locked(c, name, before, as.versioning));
+  if (!locked) return write(as);
+  return reply_of(Code::kPermissionDenied, Detail::kRetained,
+                  before ? before->version : c.state.last_delete);
+}
+
+Result<Reply> put_object(Context& c, const Put& put, const NewVersion& as, Found before,
                          ObjectAttributes attributes, Stored stored) {
-  DRUMLIN_ASSIGN(const NewVersion as, new_version_from(c, put.bucket, source));
-  stored.modified = source.modified;
+  stored.modified = as.marked;
   // The sender's time to live counts from now, and the stored one from the object's date.
-  if (source.modified && attributes.ttl_ms != 0) {
-    const int64_t age_ms = to_ms(c.latest_instant() - c.ahead() - *source.modified);
+  if (stored.modified && attributes.ttl_ms != 0) {
+    const int64_t age_ms = to_ms(c.latest_instant() - c.ahead() - *stored.modified);
     attributes.ttl_ms = static_cast<uint64_t>(
         std::max<int64_t>(1, static_cast<int64_t>(attributes.ttl_ms) + age_ms));
   }
@@ -265,12 +275,12 @@ Result<Reply> put_object(Context& c, const Put& put, const SourceVersion& source
 }
 
 // Writes an object whose body is in the entry.
-Result<Reply> put_inline(Context& c, const Put& put, const SourceVersion& source, Found before) {
-  return put_object(c, put, source, std::move(before), put.attributes,
+Result<Reply> put_inline(Context& c, const Put& put, const NewVersion& as, Found before) {
+  return put_object(c, put, as, std::move(before), put.attributes,
                     store_inline(c, ObjectName::of(put), put.body));
 }
 
-// `write(before)` runs if the bucket admits the write and its condition holds.
+// `write(before, as)` runs if the bucket admits the write and its condition holds.
 template <typename Write>
 Result<Reply> put_if(Context& c, const PutIf& put, Write&& write) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(put.bucket, put.incarnation, put.epoch));
@@ -280,18 +290,21 @@ Result<Reply> put_if(Context& c, const PutIf& put, Write&& write) {
   if (verdict.code != Code::kOk) return verdict;
   DRUMLIN_ASSIGN(verdict, judge_source(c, ObjectName::of(put), put.source));
   if (verdict.code != Code::kOk) return verdict;
-  return write(std::move(before));
+  return unless_locked(c, ObjectName::of(put), put.source, before,
+                       [&](const NewVersion& as) { return write(std::move(before), as); });
 }
 
 Result<Reply> delete_object(Context& c, const Delete& del, const SourceVersion& source,
                             Found before) {
   DRUMLIN_ASSIGN(const Reply verdict, judge_source(c, ObjectName::of(del), source));
   if (verdict.code != Code::kOk) return verdict;
-  DRUMLIN_ASSIGN(const NewVersion as, new_version_from(c, del.bucket, source));
-  DRUMLIN_TRY(remove_object(c, ObjectName::of(del), std::move(before), as));
-  Reply reply = done(c.version());
-  reply.named = named_by(as, true);
-  return reply;
+  const auto remove = [&](const NewVersion& as) -> Result<Reply> {
+    DRUMLIN_TRY(remove_object(c, ObjectName::of(del), std::move(before), as));
+    Reply reply = done(c.version());
+    reply.named = named_by(as, true);
+    return reply;
+  };
+  return unless_locked(c, ObjectName::of(del), source, before, remove);
 }
 
 // For a delete that demands an object, and finds none. As at Amazon, "*" fails as a condition.
@@ -333,29 +346,31 @@ Result<Reply> apply(Context& c, const Put& put) {
   DRUMLIN_ASSIGN(const Detail why, c.refuse_write(put.bucket, put.incarnation, put.epoch));
   if (why != Detail::kNone) return refused(why);
   DRUMLIN_ASSIGN(Found before, read_object(c, ObjectName::of(put)));
-  return put_inline(c, put, {}, std::move(before));
+  return unless_locked(c, ObjectName::of(put), {}, before, [&](const NewVersion& as) {
+    return put_inline(c, put, as, std::move(before));
+  });
 }
 
 Result<Reply> apply(Context& c, const PutIf& put) {
-  return put_if(c, put,
-                [&](Found before) { return put_inline(c, put, put.source, std::move(before)); });
+  return put_if(c, put, [&](Found before, const NewVersion& as) {
+    return put_inline(c, put, as, std::move(before));
+  });
 }
 
 Result<Reply> apply(Context& c, const PutLarge& put) {
-  return put_if(c, put, [&](Found before) -> Result<Reply> {
+  return put_if(c, put, [&](Found before, const NewVersion& as) -> Result<Reply> {
     DRUMLIN_ASSIGN(const bool taken, take_draft(c, put.large));
     if (!taken) return refused(Detail::kNoBody);
     const BodyId body{c.keys.shard(), put.large.number, BodyKind::kLarge, 0};
     const uint64_t size = put.large.clear_size(!put.attributes.seal.empty());
-    return put_object(c, put, put.source, std::move(before), put.attributes, {size, body});
+    return put_object(c, put, as, std::move(before), put.attributes, {size, body});
   });
 }
 
 Result<Reply> apply(Context& c, const ReplaceMetadata& replace_metadata) {
-  return put_if(c, replace_metadata, [&](Found before) -> Result<Reply> {
+  return put_if(c, replace_metadata, [&](Found before, const NewVersion& as) -> Result<Reply> {
     if (!before || before->version != replace_metadata.version)
       return refused(Detail::kPartChanged);
-    DRUMLIN_ASSIGN(const NewVersion as, new_version(c, replace_metadata.bucket));
     if (!may_change(*before, as.versioning)) return refused(Detail::kKeptVersion);
     ObjectRecord record = *before;
     record.attributes = replace_metadata.attributes;
@@ -465,7 +480,7 @@ Result<Reply> apply(Context& c, const SetLock& set) {
 
 // Parts that were not chosen are deleted with the upload.
 Result<Reply> apply(Context& c, const CompleteUpload& complete) {
-  return put_if(c, complete, [&](Found before) -> Result<Reply> {
+  return put_if(c, complete, [&](Found before, const NewVersion& as) -> Result<Reply> {
     const std::string row = c.keys.upload(complete.incarnation, complete.key, complete.upload);
     DRUMLIN_ASSIGN(auto upload, c.read<Upload>(row, "upload"));
     if (!upload) return reply_of(Code::kFailedPrecondition, Detail::kNoUpload, 0);
@@ -492,8 +507,7 @@ Result<Reply> apply(Context& c, const CompleteUpload& complete) {
     ObjectAttributes attributes = std::move(upload->attributes);
     attributes.etag = complete.attributes.etag;
     attributes.checksums = complete.attributes.checksums;
-    return put_object(c, complete, complete.source, std::move(before), std::move(attributes),
-                      stored);
+    return put_object(c, complete, as, std::move(before), std::move(attributes), stored);
   });
 }
 

@@ -40,7 +40,7 @@ struct NewVersion {
   uint64_t version = 0;
   Versioning versioning = Versioning::kNever;
   uint64_t rank = 0;                    // in a restored bucket; 0: `version` is the rank
-  std::optional<WallTime> marked = {};  // the date of a restored or imported delete marker
+  std::optional<WallTime> marked = {};  // of an imported version, or a restored delete marker
   std::string source_id = {};           // these two: as in ObjectRecord
   bool source_date = false;
   std::vector<std::string> skipped_at = {};  // as in RestoredVersion

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "shard/apply.h"
+#include "shard/objects/kept_versions.h"
 
 namespace drumlin::shard {
 namespace {
@@ -21,6 +22,23 @@ WallTime begin_of_life(const Context& c) {
   // the date jump.
   constexpr Duration kMaxLate = 1h;
   return std::clamp(c.date() + c.ahead(), c.state.time.instant - kMaxLate, c.latest_instant());
+}
+
+// A lock comes before a time to live. A delete marker with an id of its own replaces nothing. A
+// bucket without versions can have no marker, so there the time to live ends without effect.
+Status expire_object(Context& c, const ObjectName& name, FoundObject object) {
+  DRUMLIN_ASSIGN(NewVersion as, new_version(c, name.bucket));
+  DRUMLIN_ASSIGN(const bool locked, replaces_locked(c, name, object, as.versioning));
+  if (locked && as.versioning == Versioning::kNever) {
+    ObjectRecord lasting = *object;
+    lasting.attributes.ttl_ms = 0;
+    lasting.expires = {};
+    lasting.version = c.version();
+    update_metadata(c, name, std::move(*object), std::move(lasting), {}, Change::Aspect::kAll);
+    return {};
+  }
+  if (locked) as.versioning = Versioning::kEnabled;
+  return remove_object(c, name, std::move(object), as);
 }
 
 }  // namespace
@@ -79,8 +97,7 @@ Result<Reply> apply(Context& c, const ExpireObjects& /*expire*/) {
       c.rows.remove(c.keys.expiry(each.at, each.incarnation, each.key));
       continue;
     }
-    DRUMLIN_ASSIGN(const NewVersion as, new_version(c, each.bucket));
-    DRUMLIN_TRY(remove_object(c, name, std::move(found), as));
+    DRUMLIN_TRY(expire_object(c, name, std::move(found)));
   }
   c.applied.remaining_expiry = next;
   return reply_of(Code::kOk, Detail::kNone, c.index());

@@ -4,6 +4,7 @@
 #include "shard/buckets/metadata_size.h"
 #include "shard/buckets/usage.h"
 #include "shard/objects/expiry.h"
+#include "shard/objects/object_lock.h"
 #include "shard/replication/apply.h"
 #include "shard/tiers/apply.h"
 
@@ -66,6 +67,18 @@ Result<Versioning> versioning_of(const Context& c, const std::string& bucket) {
 std::optional<NamedVersion> named_by(const NewVersion& as, bool marker) {
   if (as.versioning == Versioning::kNever) return std::nullopt;
   return NamedVersion{as.id(), marker, as.source_id};
+}
+
+Result<bool> replaces_locked(const Context& c, const ObjectName& name, const FoundObject& before,
+                             Versioning versioning) {
+  if (versioning == Versioning::kEnabled || c.state.level < kLockedNulls) return false;
+  const auto is_locked = [&](const ObjectRecord& object) {
+    return !may_delete(object.attributes.lock, c.earliest(), /*bypasses=*/false);
+  };
+  if (before && before->id == 0) return is_locked(*before);
+  if (versioning == Versioning::kNever) return false;
+  DRUMLIN_ASSIGN(const auto null, find_version(c.rows, c.keys, name.incarnation, name.key, 0));
+  return null && is_locked(null->version.object);
 }
 
 Result<uint64_t> displace_present(Context& c, const ObjectName& name, const FoundObject& before,

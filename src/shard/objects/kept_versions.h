@@ -13,6 +13,11 @@ Result<Versioning> versioning_of(const Context& c, const std::string& bucket);
 // The id of the version that a write adds. nullopt: the bucket keeps no versions.
 std::optional<NamedVersion> named_by(const NewVersion& as, bool marker);
 
+// Whether a write or a delete of the key would replace a "null" version that an object lock
+// protects. Only a bucket that has lost its object lock, or is being restored, has such writes.
+Result<bool> replaces_locked(const Context& c, const ObjectName& name, const FoundObject& before,
+                             Versioning versioning);
+
 // Keeps the present object `before` as a noncurrent version, or releases its body. Returns the id
 // of its successor. `backdated`: the successor has an earlier date than this entry. REQUIRES: the
 // caller writes or removes the row of the present object.

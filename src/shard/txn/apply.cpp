@@ -110,6 +110,15 @@ Result<Evaluation> judge(const Context& c, const Operation& op, std::set<uint64_
     out.result = {Code::kUnsupported, Detail::kKeptVersion, out.result.version};
     return out;
   }
+  // A restore skips a version that is there already.
+  if (op.kind != Operation::Kind::kCheck && !op.restored) {
+    DRUMLIN_ASSIGN(const bool locked,
+                   replaces_locked(c, ObjectName::of(op), out.found, out.as.versioning));
+    if (locked) {
+      out.result = {Code::kPermissionDenied, Detail::kRetained, out.result.version};
+      return out;
+    }
+  }
   if (op.add) evaluate_addition(*op.add, out);
   if (op.extends) {
     DRUMLIN_ASSIGN(const bool possible, can_restore_extension(c, op, out.copy_found()));

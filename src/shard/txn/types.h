@@ -110,9 +110,9 @@ struct Operation {
 
 // The result of one operation.
 struct OperationResult {
-  Code code = Code::kOk;  // kFailedPrecondition and kNotFound with kCondition, kAborted
-  Detail detail = Detail::kNone;
-  uint64_t version = 0;                    // as Reply::version
+  Code code = Code::kOk;          // kFailedPrecondition and kNotFound with kCondition, kAborted
+  Detail detail = Detail::kNone;  // also kRetained
+  uint64_t version = 0;           // as Reply::version
   std::optional<NamedVersion> named = {};  // as Reply::named
   std::string sum = {};                    // of an Addition
   // Set only by coordinators: the transaction was refused before this operation's shard had voted.

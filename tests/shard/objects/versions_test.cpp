@@ -202,6 +202,61 @@ TEST_F(VersionsTest, ALockedVersionStaysUntilItsTimeIsOver) {
   EXPECT_EQ(remove_at(held, 3000, true), Code::kPermissionDenied);
 }
 
+TEST_F(VersionsTest, NoWriteReplacesALockedNullVersion) {
+  Put held = put("k", "x");
+  held.attributes.lock.hold = true;
+  r.run(held);
+  const auto expect_refusals = [&] {
+    EXPECT_EQ(write("k", "y").detail, Detail::kRetained);
+    EXPECT_EQ(remove("k").detail, Detail::kRetained);
+    ReplaceMetadata describe;
+    static_cast<Put&>(describe) = put("k", "", kIncarnation, epoch);
+    describe.version = get("k").version;
+    EXPECT_EQ(r.run(describe).detail, Detail::kRetained);
+    Append append;
+    static_cast<Put&>(append) = put("k", "", kIncarnation, epoch);
+    append.offset = 1;
+    append.onto = get("k").object->body;
+    append.large = {r.run(BeginBody{"b", kIncarnation, epoch, 2, 3}).version, 2, 10, {1}};
+    EXPECT_EQ(r.run(append).detail, Detail::kRetained);
+    Batch batch;
+    Operation& op = batch.operations.emplace_back();
+    op.kind = Operation::Kind::kDelete;
+    op.bucket = "b";
+    op.incarnation = kIncarnation;
+    op.epoch = epoch;
+    op.key = "k";
+    EXPECT_EQ(r.run(batch).results.at(0).detail, Detail::kRetained);
+  };
+  expect_refusals();
+  set(Versioning::kSuspended);
+  expect_refusals();
+  set(Versioning::kEnabled);
+  ASSERT_EQ(write("k", "z").code, Code::kOk);
+  set(Versioning::kSuspended);
+  expect_refusals();
+  r.run(SetLock{"b", kIncarnation, epoch, "k", 0, true, {}});
+  EXPECT_EQ(remove("k").code, Code::kOk);
+  EXPECT_EQ(check(), "");
+}
+
+TEST_F(VersionsTest, ATimeToLiveDeletesNoLockedVersion) {
+  const auto expire = [&](const std::string& key, int64_t seconds) {
+    Put held = put(key, "x", kIncarnation, epoch);
+    held.attributes.lock.hold = true;
+    held.attributes.ttl_ms = 1;
+    r.run(held, {}, at(0) + seconds * 1s);
+    r.run(ExpireObjects(), {}, at(0) + seconds * 1s + 5ms);
+  };
+  expire("plain", 1);
+  EXPECT_EQ(get("plain").object.value().expires, WallTime());
+  set(Versioning::kSuspended);
+  expire("suspended", 2);
+  EXPECT_FALSE(get("suspended").object.has_value());
+  EXPECT_TRUE(get("suspended", 0).object.has_value());
+  EXPECT_EQ(check(), "");
+}
+
 TEST_F(VersionsTest, ARetentionOfTheBucketIsForObjectsWithoutOne) {
   const Retention days{ObjectLock::Mode::kCompliance, 2};
   ++epoch;
