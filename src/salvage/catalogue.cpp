@@ -199,13 +199,9 @@ uint32_t Catalogue::likely_partitions(const std::string& bucket,
   return likely;
 }
 
-// Without object lock, versioning could be suspended, and a write replace a locked "null" version.
 void Catalogue::take_settings(shard::BucketRecord& record, const shard::BucketRow& row) const {
   shard::take_settings(record, row);
-  if (locked_.contains(row.incarnation) && record.versioning() == shard::Versioning::kEnabled &&
-      record.setting(shard::kObjectLockItem).empty()) {
-    record.configuration.emplace_back(shard::kObjectLockItem, "Enabled");
-  }
+  if (locked_.contains(row.incarnation)) shard::keep_object_lock(record);
 }
 
 shard::BucketRecord Catalogue::record_of(const std::string& bucket,

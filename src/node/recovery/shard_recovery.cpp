@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "placement/disks.h"
 #include "placement/restart_rules.h"
@@ -11,8 +13,10 @@
 #include "router/router.h"
 #include "runtime/fan_out.h"
 #include "shard/placement.h"
+#include "shard/recovery/lock_search.h"
 #include "shard/recovery/own_key.h"
 #include "shard/recovery/restart.h"
+#include "shard/recovery/settings.h"
 
 namespace drumlin::node {
 namespace {
@@ -24,6 +28,8 @@ using Step = RecoveryStep::Task;
 constexpr Duration kRecoveryStepTimeout = 60s;
 constexpr Duration kViewsTimeout = 5s;
 constexpr size_t kRecoveryStepsAtOnce = 8;
+constexpr size_t kRowsOfLockSearch = 100'000;  // in one step
+constexpr Duration kLockSearchTime = 3min;     // of all steps, while the cluster serves nobody
 
 bool is_on_new_disk(const ShardRecovery::Parts& parts, GroupId group) {
   return parts.services.superblock.get().has_loss(group, wal::Loss::Cause::kNewDisk);
@@ -126,6 +132,13 @@ Result<std::string> ShardRecovery::answer(const RecoveryStep& step) {
       DRUMLIN_ASSIGN(const auto bodies, parts_.replicas.copy_proof().lacking(*group));
       return encode_value(
           LackingBodies{group->core().last_index().value(), {bodies.begin(), bodies.end()}});
+    }
+    case Step::kLocks: {
+      DRUMLIN_ASSIGN(const auto search, decode_value<shard::LockSearch>(step.order, "search"));
+      const auto read = [&](const kv::View& view, const shard::Keys& keys) -> Result<std::string> {
+        return encode_value(shard::search_locks(view, keys, search, kRowsOfLockSearch));
+      };
+      return replica::read_state(parts_.services, *group, read);
     }
     default:
       return Status(Code::kUnsupported, "unknown step of a recovery");
@@ -328,6 +341,53 @@ Result<std::vector<uint64_t>> ShardRecovery::count_unreadable(const Plan& plan) 
   return unreadable_bodies(plan.remaining, remains);
 }
 
+// A record that was made from the rows of partitions lacks an object lock without a default
+// retention. The first locked version ends the search for a bucket.
+Status ShardRecovery::keep_object_locks(const Plan& plan, Remains& remains) {
+  const shard::Differences& found = remains.differences;
+  std::set<std::string> outdated(found.created.begin(), found.created.end());
+  outdated.insert(found.reconfigured.begin(), found.reconfigured.end());
+  std::map<uint64_t, shard::BucketRecord*> unsure;  // by incarnation
+  for (shard::BucketRecord& bucket : remains.catalogue.buckets) {
+    if (outdated.contains(bucket.name) && shard::may_lack_object_lock(bucket))
+      unsure.emplace(bucket.incarnation, &bucket);
+  }
+  if (unsure.empty()) return {};
+  const Instant deadline = after(parts_.runtime.clock(), kLockSearchTime);
+  bool complete = true;
+  const auto search_shard = [&](size_t number) -> Status {
+    if (plan.sources[number] == NodeId()) return {};
+    shard::LockSearch search;
+    for (const auto& [incarnation, bucket] : unsure)
+      search.open.push_back(incarnation);
+    while (!unsure.empty() && !search.open.empty()) {
+      const Result<std::string> bytes =
+          ask(plan.sources[number],
+              {Step::kLocks, static_cast<uint32_t>(number), encode_value(search)});
+      if (bytes.is(Code::kUnsupported)) break;  // an earlier release
+      DRUMLIN_TRY(bytes.status());
+      DRUMLIN_ASSIGN(search, decode_value<shard::LockSearch>(*bytes, "search"));
+      for (const uint64_t incarnation : search.locked) {
+        const auto bucket = unsure.extract(incarnation);
+        if (!bucket.empty()) shard::keep_object_lock(*bucket.mapped());
+      }
+      if (parts_.runtime.clock().now() >= deadline) break;
+    }
+    complete = complete && search.open.empty();
+    return {};
+  };
+  DRUMLIN_TRY(first_failure(results_of(parts_.runtime, "search locks", plan.sources.size(),
+                                       kRecoveryStepsAtOnce, search_shard)));
+  if (complete) return {};
+  for (const auto& [incarnation, bucket] : unsure) {
+    parts_.services.observer.log.warn(
+        "recovery",
+        "not all versions were searched for locks: if the bucket had object lock, enable it again",
+        {{"bucket", bucket->name}});
+  }
+  return {};
+}
+
 Status ShardRecovery::restart(const ShardRestart& restart, const Remains& remains) {
   const raft::Membership members{{restart.host}, {}, restart.learners, restart.disks};
   shard::Restart order{restart.term, restart.index, members.encode()};
@@ -365,6 +425,7 @@ Status ShardRecovery::carry_out(const Approved& approved) {
         return each.empty ? Status() : ask(each.host, {Step::kApplyLog, each.shard}).status();
       })));
   DRUMLIN_ASSIGN(Remains gathered, gather(plan));
+  DRUMLIN_TRY(keep_object_locks(plan, gathered));
   const auto remains = std::make_shared<const Remains>(std::move(gathered));
   const membership::RegistryUpdater::Edit record = [&](placement::Registry& registry) {
     placement::record_restarts(registry, restarts, plan.lost);

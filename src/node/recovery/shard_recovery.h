@@ -30,10 +30,19 @@ struct RecoveryStep {
   static constexpr rpc::Kind kKind{
       .number = 53, .lane = rpc::Lane::kBulk, .prompt = false, .patient = true, .versioned = false};
   using Answer = std::string;
-  enum Task : uint8_t { kViews = 1, kContents, kCatalogue, kApplyLog, kRestart, kOwnKey, kLacking };
+  enum Task : uint8_t {
+    kViews = 1,
+    kContents,
+    kCatalogue,
+    kApplyLog,
+    kRestart,
+    kOwnKey,
+    kLacking,
+    kLocks
+  };
   uint8_t task = 0;  // a later release may have further ones
   uint32_t shard = 0;
-  std::string order = {};  // of kRestart
+  std::string order = {};  // of kRestart; of kLocks, and as its answer: a shard::LockSearch
   void fields(auto& a) {
     a(task, shard);
     a.rest(order);
@@ -139,6 +148,7 @@ class ShardRecovery {
   Result<Remains> gather(const Plan& plan);
   Status find_catalogue(const Plan& plan, Remains& remains);
   Result<std::string> find_own_key(const Plan& plan);
+  Status keep_object_locks(const Plan& plan, Remains& remains);
   Status restart(const placement::ShardRestart& restart, const Remains& remains);
   Result<std::string> give_up_copy(uint32_t number, const placement::ShardViews& views,
                                    bool dry_run);

@@ -29,4 +29,12 @@ void take_settings(BucketRecord& record, const BucketRow& row) {
   set_item(record, kObjectLockItem, lock);
 }
 
+bool may_lack_object_lock(const BucketRecord& record) {
+  return record.versioning() == Versioning::kEnabled && record.setting(kObjectLockItem).empty();
+}
+
+void keep_object_lock(BucketRecord& record) {
+  if (may_lack_object_lock(record)) set_item(record, kObjectLockItem, "Enabled");
+}
+
 }  // namespace drumlin::shard

@@ -9,4 +9,9 @@ namespace drumlin::shard {
 // and loses its lifecycle rules. A row does not know an object lock without a default retention.
 void take_settings(BucketRecord& record, const BucketRow& row);
 
+// Whether only a locked version can tell that such a record should have an object lock.
+bool may_lack_object_lock(const BucketRecord& record);
+// For a bucket that has a locked version. Without the setting, no lock could be extended or added.
+void keep_object_lock(BucketRecord& record);
+
 }  // namespace drumlin::shard

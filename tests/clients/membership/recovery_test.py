@@ -250,9 +250,9 @@ class LostCatalogue(Grown):
         lost = [self.nodes[number - 1] for number in shards[0]["voters"]]
         at = next(node for node in self.nodes if node not in lost)
         old_copy = pathlib.Path(at.data, "catalogue").read_bytes()
-        self.s3.create_bucket(Bucket="newer")
+        self.s3.create_bucket(Bucket="newer", ObjectLockEnabledForBucket=True)
         for number in range(30):
-            self.s3.put_object(Bucket="newer", Key=str(number), Body=b"new")
+            self.s3.put_object(Bucket="newer", Key=str(number), Body=b"new", ObjectLockLegalHoldStatus="ON")
         self.s3.put_bucket_versioning(Bucket=self.BUCKET, VersioningConfiguration={"Status": "Enabled"})
         self.await_equal_replicas()
         self.lose(*lost)
@@ -272,6 +272,10 @@ class LostCatalogue(Grown):
         for bucket, keys in (("files", list(self.objects)), ("newer", [str(number) for number in range(30)])):
             self.assertEqual(self.keys_in(at, bucket), {key for key in keys if shard_of(bucket, key) not in empty})
         self.assertEqual(s3.get_bucket_versioning(Bucket=self.BUCKET)["Status"], "Enabled")
+        self.assertEqual(s3.get_object_lock_configuration(Bucket="newer")["ObjectLockConfiguration"],
+                         {"ObjectLockEnabled": "Enabled"})
+        with self.assertRaisesRegex(s3.exceptions.ClientError, "ObjectLockConfigurationNotFoundError"):
+            s3.get_object_lock_configuration(Bucket=self.BUCKET)
         self.alice(at).put_object(Bucket="of-alice", Key="key", Body=b"hers")
         s3.create_bucket(Bucket="later")
         self.assertEqual(s3.list_objects_v2(Bucket="later")["KeyCount"], 0)

@@ -5,6 +5,7 @@
 #include "shard/buckets/usage.h"
 #include "shard/codec.h"
 #include "shard/placement.h"
+#include "shard/recovery/lock_search.h"
 #include "shard/recovery/own_key.h"
 #include "tests/shard/replica.h"
 
@@ -86,6 +87,28 @@ TEST(Restart, AnEmptyShardGetsTheClustersOwnKeyBackButNoKeyIsReplaced) {
   EXPECT_EQ(check_usage(replica.kv, replica.shard.keys()).value(), "");
   restart_with(replica, {7, 2 * kFarIndex, "members", {bucket}, {}, "second"});
   EXPECT_EQ(stored_key(), "first");
+}
+
+TEST(SearchLocks, FindsALockedNoncurrentVersionInSeveralSteps) {
+  Replica r;
+  raise_to_newest(r);
+  r.open_row();
+  r.run(ReopenRow{{"b", kIncarnation, 2, false, Versioning::kEnabled}});
+  const auto search_all = [&] {
+    LockSearch search{{kIncarnation, kIncarnation + 1}};
+    for (int step = 0; step < 20; ++step)
+      search = search_locks(r.kv, r.shard.keys(), search, 1);
+    EXPECT_TRUE(search.open.empty());
+    return search.locked;
+  };
+  for (const char* key : {"a", "a", "b", "b"})
+    r.run(put(key, "x", kIncarnation, 2));
+  EXPECT_TRUE(search_all().empty());
+  Put held = put("c", "x", kIncarnation, 2);
+  held.attributes.lock.hold = true;
+  r.run(held);
+  r.run(del("c", kIncarnation, 2));
+  EXPECT_EQ(search_all(), std::vector{kIncarnation});
 }
 
 class Reconcile : public testing::Test {
