@@ -41,6 +41,7 @@ void fields(A& a, DeleteIf& v) {
   a.required(129, "lonely marker", v.only_marker, kAccessLists);
   a.required(130, "behind a version", v.behind, kSafeExpiry);
   a.required(131, "source version", v.source, kImports);
+  a.required(132, "place of a version", v.place, kCountedVersions);
 }
 template <typename A>
 void fields(A& a, PutLarge& v) {

@@ -94,6 +94,9 @@ struct DeleteIf : Delete {
   // Only while the key still has the later version of this rank; else kCondition. 0: always.
   uint64_t behind = 0;
   SourceVersion source = {};  // of the delete marker; only without `id`
+  // Only while it is noncurrent, and at this place or a later one among those of its key; else
+  // kCondition. The newest has the place 1. 0: always.
+  uint32_t place = 0;
 };
 
 // The same with a large body, which is a draft until then: kNoBody.

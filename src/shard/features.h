@@ -133,6 +133,7 @@ inline constexpr uint32_t kGuardedSettings = 32;     // of SetQuota, PutPolicy a
 inline constexpr uint32_t kNamedDeletionSteps = 32;  // api/kv/delete_prefix.cpp
 inline constexpr uint32_t kDatedMoves = 32;          // of values
 inline constexpr uint32_t kLockedNulls = 32;         // no write replaces a locked "null" version
+inline constexpr uint32_t kCountedVersions = 32;     // DeleteIf::place, SetLabel::place
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.

@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kUsualInterval = 1h;  // between two walks; more often if days are short
 constexpr Duration kShortestInterval = 500ms;
 constexpr Duration kBetweenPages = 20ms;
+constexpr Duration kPerCountedVersion = 1us;
 constexpr Duration kForOneStep = 10s;
 constexpr size_t kDeletesAtOnce = 100;
 constexpr uint32_t kPage = 1000;
@@ -35,9 +36,11 @@ struct Expiry::Walk {
   uint32_t old = 0;                    // noncurrent versions of its key so far
   shard::ObjectAttributes attributes;  // of this version, after tags_of()
   std::vector<shard::Operation> deletes;
-  uint64_t latest_rank = 0;  // of the latest version of this key
-  bool has_older = false;    // the page has an older version of this key
-  bool is_inline = false;    // this version's body, after tags_of()
+  uint64_t latest_rank = 0;         // of the latest version of this key
+  bool has_older = false;           // the page has an older version of this key
+  bool is_inline = false;           // this version's body, after tags_of()
+  std::optional<bool> counts = {};  // whether the shard has kCountedVersions, once that is needed
+  Cancellation* stop = nullptr;
 };
 
 Expiry::Expiry(Runtime& runtime, observe::Observer observer, NodeId self, ShardClient& shards,
@@ -142,7 +145,8 @@ Status Expiry::walk(const shard::BucketRecord& bucket, uint32_t shard, Cancellat
             .modified = {},
             .old = 0,
             .attributes = {},
-            .deletes = {}};
+            .deletes = {},
+            .stop = &stop};
   shard::ListPartition list;
   list.bucket = bucket.name;
   list.incarnation = bucket.incarnation;
@@ -218,7 +222,7 @@ Status Expiry::visit_noncurrent(Walk& walk, const shard::ListedKey& item, WallTi
       // A refused delete would be logged in every walk, for as long as the lock lasts.
       if (!shard::may_delete(walk.attributes.lock, walk.now, /*bypasses=*/false)) break;
     }
-    return remove(walk, item, item.of->id, false);
+    return remove(walk, item, item.of->id, false, rule.keeps);
   }
   return item.of->marker ? Status() : move_if_due(walk, item, replaced);
 }
@@ -242,13 +246,22 @@ Status Expiry::move_if_due(Walk& walk, const shard::ListedKey& item, WallTime si
   DRUMLIN_ASSIGN(const bool waits, awaits_replication(walk, item));
   if (waits) return {};
   const shard::BucketRecord& bucket = walk.bucket;
-  const shard::SetLabel set{bucket.name,
-                            bucket.incarnation,
-                            bucket.epoch,
-                            std::string(item.key),
-                            item.of ? item.of->id : 0,
-                            item.version,
-                            std::string(tier_by(tags))};
+  shard::SetLabel set{bucket.name,
+                      bucket.incarnation,
+                      bucket.epoch,
+                      std::string(item.key),
+                      item.of ? item.of->id : 0,
+                      item.version,
+                      std::string(tier_by(tags))};
+  if (walk.old > 0) {
+    // Each transition that may be the due one must still apply.
+    uint32_t keeps = 0;
+    for (const lifecycle::Rule& rule : walk.rules) {
+      for (const lifecycle::Transition& each : rule.transitions)
+        if (each.keeps < walk.old) keeps = std::max(keeps, each.keeps);
+    }
+    DRUMLIN_ASSIGN(set.place, place_behind(walk, keeps));
+  }
   return write(walk, command_of(set)).status();
 }
 
@@ -297,8 +310,23 @@ Result<const lifecycle::Tags*> Expiry::tags_of(Walk& walk, const shard::ListedKe
   return &walk.attributes.tags;
 }
 
+// DeleteIf::place for a rule that keeps so many versions: clients may have deleted newer ones since
+// the page was listed. 0: the shard cannot count them.
+Result<uint32_t> Expiry::place_behind(Walk& walk, uint32_t keeps) {
+  if (walk.level >= shard::kCountedVersions) walk.counts = true;
+  // A new leader may not have applied its whole log at the start of the walk.
+  if (!walk.counts.has_value()) {
+    DRUMLIN_ASSIGN(walk.counts, has_reached_level(shards_, walk.shard, shard::kCountedVersions,
+                                                  after(runtime_.clock(), kForOneStep)));
+  }
+  if (!*walk.counts) return 0U;
+  // The shard applies no other write while it counts.
+  if (keeps >= kPage) DRUMLIN_TRY(runtime_.sleep_for(keeps * kPerCountedVersion, walk.stop));
+  return keeps + 1;
+}
+
 Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id,
-                      bool lonely) {
+                      bool lonely, uint32_t keeps) {
   DRUMLIN_ASSIGN(const bool waits, awaits_replication(walk, item));
   if (waits) return {};
   const shard::BucketRecord& bucket = walk.bucket;
@@ -318,6 +346,9 @@ Status Expiry::remove(Walk& walk, const shard::ListedKey& item, std::optional<ui
       {bucket.name, bucket.incarnation, bucket.epoch, std::string(item.key)}, {}, {}, id};
   del.when = std::move(as_seen);
   del.only_marker = lonely;
+  if (keeps > 0) {
+    DRUMLIN_ASSIGN(del.place, place_behind(walk, keeps));
+  }
   // A client may have made this version the current one again since it was listed.
   if (!lonely && walk.level >= shard::kSafeExpiry) del.behind = walk.latest_rank;
   DRUMLIN_ASSIGN(const shard::Reply reply, write(walk, command_of(std::move(del))));

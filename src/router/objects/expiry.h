@@ -3,8 +3,8 @@
 //
 // Every node walks the partitions that it leads, one at a time, and pauses between pages so that
 // writers are not slowed down. Each delete is conditional on the version that was listed, so it
-// cannot hit an object that was replaced meanwhile. Object locks are checked when the delete is
-// applied, as for clients.
+// cannot hit an object that was replaced meanwhile. Object locks, and the number of newer versions,
+// are checked when the delete is applied.
 //
 // Times come from the log and the cluster's agreed clock, never from one node's clock.
 #pragma once
@@ -55,7 +55,9 @@ class Expiry {
   Result<bool> awaits_replication(const Walk& walk, const shard::ListedKey& item);
   Result<bool> is_due(Walk& walk, const shard::ListedKey& item);
   Result<const lifecycle::Tags*> tags_of(Walk& walk, const shard::ListedKey& item);
-  Status remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id, bool lonely);
+  Result<uint32_t> place_behind(Walk& walk, uint32_t keeps);
+  Status remove(Walk& walk, const shard::ListedKey& item, std::optional<uint64_t> id, bool lonely,
+                uint32_t keeps = 0);
   Result<shard::Reply> write(const Walk& walk, shard::Command command);
   Status flush(Walk& walk);
   Status end_uploads(Walk& walk, Cancellation& stop);

@@ -322,6 +322,10 @@ Result<Reply> delete_version(Context& c, const DeleteIf& del) {
     return unmet(Code::kFailedPrecondition, found->version.object.version);
   }
   if (!found && del.when.present) return nothing_to_delete(c, del.when);
+  if (found) {
+    DRUMLIN_ASSIGN(const bool is_old, has_reached_place(c, name, *found, del.place));
+    if (!is_old) return unmet(Code::kFailedPrecondition, c.state.last_delete);
+  }
   if (del.only_marker) {
     DRUMLIN_ASSIGN(const bool lonely, is_only_marker(c, name, found));
     if (!lonely) return unmet(Code::kFailedPrecondition, c.state.last_delete);

@@ -226,6 +226,21 @@ Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank) {
   return kept.has_value();
 }
 
+Result<bool> has_reached_place(const Context& c, const ObjectName& name, const FoundVersion& found,
+                               uint32_t place) {
+  if (place == 0) return true;
+  if (!found.rank) return false;
+  // Without a present object, the first row is the current version: a delete marker.
+  DRUMLIN_ASSIGN(const FoundObject present, read_object(c, name));
+  uint32_t newer = present ? 1 : 0;
+  const auto cursor =
+      c.rows.cursor(c.keys.versions_of(name.incarnation, name.key), row_of(c, name, *found.rank));
+  for (; newer < place && cursor->valid(); cursor->next())
+    ++newer;
+  DRUMLIN_TRY(cursor->status());
+  return newer == place;
+}
+
 Result<bool> is_only_marker(const Context& c, const ObjectName& name,
                             const std::optional<FoundVersion>& found) {
   if (!found || !found->version.marker) return false;

@@ -43,6 +43,10 @@ void rewrite_version(Context& c, const ObjectName& name, const FoundVersion& fou
 // Whether the key has a version or a marker of that rank.
 Result<bool> has_rank(const Context& c, const ObjectName& name, uint64_t rank);
 
+// Whether `found` is at least as far back as DeleteIf::place demands. Reads up to `place` rows.
+Result<bool> has_reached_place(const Context& c, const ObjectName& name, const FoundVersion& found,
+                               uint32_t place);
+
 // Whether `found` is a delete marker and the only version of its key.
 Result<bool> is_only_marker(const Context& c, const ObjectName& name,
                             const std::optional<FoundVersion>& found);

@@ -231,6 +231,8 @@ Result<Reply> apply(Context& c, const SetLabel& set) {
   if (version.version != set.version) return refused(Detail::kPartChanged);
   if (version.body.kind == BodyKind::kInline || (set.tier.empty() && version.label.tier.empty()))
     return reply_of(Code::kFailedPrecondition, Detail::kCondition, version.version);
+  DRUMLIN_ASSIGN(const bool is_old, has_reached_place(c, ObjectName::of(set), *found, set.place));
+  if (!is_old) return reply_of(Code::kFailedPrecondition, Detail::kCondition, version.version);
   const bool is_news = set.tier != version.label.tier;
   if (set.tier.empty()) {
     version.label.restored_until = set.restored_until;

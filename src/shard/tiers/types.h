@@ -110,7 +110,11 @@ struct SetLabel {
   uint64_t version = 0;
   std::string tier;  // empty: it stays, and `restored_until` changes
   WallTime restored_until{};
-  void fields(auto& a) { a(bucket, incarnation, epoch, key, id, version, tier, restored_until); }
+  uint32_t place = 0;  // as in DeleteIf
+  void fields(auto& a) {
+    a(bucket, incarnation, epoch, key, id, version, tier, restored_until);
+    a.required(128, "place of a version", place, kCountedVersions);
+  }
 };
 
 // The mover's commands. A full disk allows them, since they make room. Each site sends its own.

@@ -63,5 +63,60 @@ TEST(LifecycleWalk, DeletesOnlyBehindALaterVersionAlsoAfterItsReplicaHasLeft) {
   });
 }
 
+// Applies the rule to the bucket "b". `interfere` runs once, when the first command of that
+// kind has reached its shard, which has not applied it yet.
+template <typename Command>
+void walk_beside(Cluster& c, const lifecycle::Rule& rule, const std::function<void()>& interfere) {
+  replica::Services services = c.storage.services(c.world, c.world.observer());
+  LeavingLeader own(services, c.world.scheduler());
+  const auto client = c.client();
+  Buckets buckets(c.world, c.world.observer(), *client);
+  const std::string item(shard::kLifecycleItem);
+  ASSERT_TRUE(buckets.set({"b", item, lifecycle::encode({rule}, "")}, c.in(5s)).ok());
+  bool interfered = false;
+  c.before_apply = [&](uint32_t /*shard*/, const shard::Command& command) {
+    if (holds_alternative<Command>(command.payload) && !std::exchange(interfered, true))
+      interfere();
+  };
+  Expiry expiry(c.world, c.world.observer(), NodeId(1), *client, own, buckets, 10s);
+  Cancellation stop;
+  c.world.spawn("lifecycle", [&] { expiry.run(stop); });
+  ASSERT_TRUE(c.world.sleep_for(5s).ok());
+  stop.cancel();
+  ASSERT_TRUE(c.world.sleep_for(1s).ok());
+  c.before_apply = nullptr;
+  EXPECT_TRUE(interfered);
+}
+
+TEST(LifecycleWalk, KeepsAVersionThatBecomesOneOfTheNewestMeanwhile) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("b", c.in(5s)).ok());
+    const store::Configure enable{"b", std::string(shard::kVersioningItem),
+                                  std::string(shard::kVersioningEnabled)};
+    ASSERT_TRUE(router->ask(store::Configure(enable), c.in(5s)).ok());
+    std::vector<uint64_t> ids;
+    for (int i = 0; i < 4; ++i) {
+      const auto put = router->put_object("b", "k", {}, Blob(std::string("x")), {}, c.in(5s));
+      ids.push_back(put.value().named.value().id);
+    }
+    lifecycle::Rule rule;
+    rule.enabled = true;
+    rule.noncurrent_days = 1;
+    rule.keeps = 1;
+    walk_beside<shard::DeleteIf>(c, rule, [&] {
+      EXPECT_TRUE(router->ask(store::DeleteObject{"b", "k", {}, ids[2]}, c.in(5s)).ok());
+    });
+    const auto has = [&](uint64_t id) {
+      return router->ask(store::GetObject{"b", "k", false, {}, 0, id}, c.in(5s)).value().found;
+    };
+    EXPECT_TRUE(has(ids[1]));
+    EXPECT_FALSE(has(ids[0]));
+    router->stop();
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::router::test

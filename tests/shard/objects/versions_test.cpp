@@ -159,6 +159,22 @@ TEST_F(VersionsTest, ABatchThatWritesAKeyTwiceAddsOneVersion) {
   EXPECT_EQ(check(), "");
 }
 
+TEST_F(VersionsTest, ThePlaceOfAVersionCountsMarkersButNotTheCurrentVersion) {
+  set(Versioning::kEnabled);
+  const uint64_t oldest = write("k", "1").version;
+  const auto remove_from = [&](uint32_t place) {
+    DeleteIf request{del("k", kIncarnation, epoch), {}, {}, oldest};
+    request.place = place;
+    return r.run(request).code;
+  };
+  EXPECT_EQ(remove_from(1), Code::kFailedPrecondition);
+  remove("k");
+  EXPECT_EQ(remove_from(2), Code::kFailedPrecondition);
+  write("k", "2");
+  EXPECT_EQ(remove_from(3), Code::kFailedPrecondition);
+  EXPECT_EQ(remove_from(2), Code::kOk);
+}
+
 TEST_F(VersionsTest, TheMetadataOfAKeptVersionIsNotReplacedInPlace) {
   set(Versioning::kEnabled);
   const uint64_t version = write("k", "x").version;
