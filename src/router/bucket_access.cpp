@@ -45,6 +45,14 @@ Result<store::Written> written_of(const shard::Reply& reply, std::string_view bu
   return written;
 }
 
+bool brings_object_lock(const shard::Payload& payload) {
+  if (const shard::Put* const put = shard::put_of(payload))
+    return put->attributes.lock != shard::ObjectLock();
+  if (const auto* const begin = get_if<shard::BeginUpload>(&payload))
+    return begin->attributes.lock != shard::ObjectLock();
+  return holds_alternative<shard::SetLock>(payload);
+}
+
 }  // namespace
 
 std::optional<uint64_t> version_in(const shard::BucketRecord& bucket, std::optional<uint64_t> id) {
@@ -153,6 +161,12 @@ Result<Quotas::Reservation> BucketAccess::reserve(const Quotas::Write& write, In
 Result<store::Written> BucketAccess::write_object(const shard::BucketRecord& bucket,
                                                   std::string_view key, shard::Command& command,
                                                   const store::Call& call, CallSite site) {
+  // The caller has seen a bucket with object lock, and none loses it. So this record is outdated,
+  // or that of a new bucket with the same name.
+  if (brings_object_lock(command.payload) && bucket.setting(shard::kObjectLockItem).empty()) {
+    DRUMLIN_TRY(check_unchanged(bucket, call.deadline));
+    return Status(Code::kNotFound, "bucket \"" + bucket.name + "\" was deleted during the request");
+  }
   command.author = author_in(bucket, call, command.author.means);
   const auto growth = Quotas::write_of(bucket, command.payload);
   const uint32_t shard = shard_of(bucket, key);

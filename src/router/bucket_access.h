@@ -83,7 +83,7 @@ class BucketAccess {
 
   uint32_t shard_of(const shard::BucketRecord& bucket, std::string_view key) const;
   // Sends `command` to the key's shard, with the caller as its author, and translates the reply.
-  // Obeys quotas.
+  // Obeys quotas. kNotFound: it brings an object lock, and the bucket has none.
   Result<store::Written> write_object(const shard::BucketRecord& bucket, std::string_view key,
                                       shard::Command& command, const store::Call& call,
                                       CallSite site = CallSite::here());

@@ -1,6 +1,7 @@
 """Object lock, as boto3 sees it: retentions and legal holds that nothing sets aside but what may."""
 
 import datetime
+import socket
 import typing
 import unittest
 
@@ -108,6 +109,22 @@ class ObjectLockTest(WorldTest):
         self.refused(501, "NotImplemented", self.s3.put_object_lock_configuration, ObjectLockConfiguration={
             "ObjectLockEnabled": "Enabled",
             "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "DefaultEventHold": {"Days": 30}}}})
+
+    def test_no_lock_is_stored_in_a_bucket_that_was_recreated(self) -> None:
+        headers = self.world.signed("PUT", f"/{self.name}/k", b"text", {"x-amz-object-lock-legal-hold": "ON"})
+        headers.update({"Content-Length": "4", "Expect": "100-continue"})
+        head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+        connection = socket.create_connection(("127.0.0.1", self.world.nodes[0].s3_port), timeout=15)
+        if trust := self.world.cluster.trust():
+            connection = trust.wrap_socket(connection, server_hostname="127.0.0.1")
+        with connection, connection.makefile("rb") as answers:
+            connection.sendall(f"PUT /{self.name}/k HTTP/1.1\r\n{head}\r\n".encode())
+            self.assertIn(b" 100 ", answers.readline() + answers.readline())  # the node has checked the bucket
+            self.s3.delete_bucket(Bucket=self.name)
+            self.s3.create_bucket(Bucket=self.name)
+            connection.sendall(b"text")
+            self.assertIn(b" 404 ", answers.readline())
+        self.refused(404, "NoSuchKey", self.s3.get_object, Key="k")
 
     def test_what_is_refused(self) -> None:
         plain = self.bucket()
