@@ -408,6 +408,7 @@ Status Expiry::end_uploads(Walk& walk, Cancellation& stop) {
                                                       upload.key, upload.upload}),
                         after(runtime_.clock(), kForOneStep)));
       if (reply.code == Code::kOk) removed_.Increment();
+      if (reply.code == Code::kAborted) return {Code::kAborted, "the bucket has changed"};
     }
     more = page.more && !page.items.empty();
     if (more) {

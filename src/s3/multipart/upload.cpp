@@ -144,8 +144,8 @@ Outcome<Response> create_upload(Context& context, const Request& request) {
 
 Outcome<Response> abort_upload(Context& context, const Request& request) {
   DRUMLIN_S3_ASSIGN(const uint64_t upload, upload_of(request));
-  // A partition aborts even for an outdated record of the bucket, whose policy may have allowed more.
-  // A read notices that.
+  // Below the level kCheckedAborts, a partition aborts even for an outdated record of the bucket,
+  // whose policy may have allowed more. A read notices that.
   const auto known =
       context.ask(store::ListParts{request.target.bucket, request.target.key, upload});
   if (!known.ok()) return bucket_error(known.status(), request.target.bucket);

@@ -148,11 +148,14 @@ Result<Reply> apply(Context& c, const PutPart& put) {
 Result<Reply> apply(Context& c, const AbortUpload& abort) {
   DRUMLIN_ASSIGN(const auto upload,
                  c.rows.get(c.keys.upload(abort.incarnation, abort.key, abort.upload)));
+  DRUMLIN_ASSIGN(const Detail why, c.refuse_write(abort.bucket, abort.incarnation, abort.epoch));
   if (!upload) {
-    DRUMLIN_ASSIGN(const Detail why, c.refuse_write(abort.bucket, abort.incarnation, abort.epoch));
     if (why != Detail::kNone) return refused(why);
     return answer_of(Code::kFailedPrecondition, Detail::kNoUpload, 0);
   }
+  // The sender may follow a lifecycle rule or a policy that the bucket no longer has.
+  if (why == Detail::kStaleBucket && abort.epoch != 0 && c.state.level >= kCheckedAborts)
+    return refused(why);
   DRUMLIN_TRY(end_upload(c, abort.bucket, abort.incarnation, abort.key, abort.upload, {}));
   return answer_of(Code::kOk, Detail::kNone, c.index());
 }

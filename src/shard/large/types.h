@@ -188,7 +188,8 @@ struct PutPart {
   LargeBody body;
   bool encrypted = false;  // not encoded: for the sender's quotas
 };
-// kNoUpload. All that it has is gone. Works on what a bucket that is gone has left, too.
+// kNoUpload, kStaleBucket. All that it has is gone. With the epoch 0 it works on what a bucket that
+// is gone has left, too.
 struct AbortUpload {
   static constexpr CommandTraits kTraits{"AbortUpload",   kFirstRelease,      Locking::kNone,
                                          SpaceUse::kNone, Syncing::kByPolicy, LargeBodies::kNone};

@@ -118,5 +118,27 @@ TEST(LifecycleWalk, KeepsAVersionThatBecomesOneOfTheNewestMeanwhile) {
   });
 }
 
+TEST(LifecycleWalk, AbortsNoUploadAfterItsRuleIsDeleted) {
+  Cluster c;
+  c.run([&] {
+    raise_all(c);
+    const auto router = c.router();
+    ASSERT_TRUE(router->create_bucket("b", c.in(5s)).ok());
+    store::BeginUpload begin;
+    begin.bucket = "b";
+    begin.key = "k";
+    const uint64_t upload = router->ask(std::move(begin), c.in(5s)).value().upload;
+    lifecycle::Rule rule;
+    rule.enabled = true;
+    rule.upload_days = 1;
+    walk_beside<shard::AbortUpload>(c, rule, [&] {
+      const std::string item(shard::kLifecycleItem);
+      EXPECT_TRUE(router->ask(store::Configure{"b", item, {}}, c.in(5s)).ok());
+    });
+    EXPECT_TRUE(router->ask(store::ListParts{"b", "k", upload}, c.in(5s)).value().found);
+    router->stop();
+  });
+}
+
 }  // namespace
 }  // namespace drumlin::router::test
