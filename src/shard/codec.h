@@ -56,6 +56,8 @@ void fields(A& a, ObjectLock& v) {
 template <typename A>
 void fields(A& a, Retention& v) {
   a(v.mode, v.days);
+  // Without a level, because changes must not wait for one. Below kCalendarYears apply drops it.
+  a.added(1, v.years);
 }
 template <typename A>
 void fields(A& a, ObjectAttributes& v) {

@@ -24,7 +24,7 @@ void Context::write_bucket_row(const std::string& bucket, const BucketRow& row) 
   if (before == nullptr) before = buckets_.find(bucket);
   if (before != nullptr) check_bucket_row(*before, row);
   const auto shape = [](const BucketRow& of) {
-    return std::tuple(of.incarnation, of.epoch, of.state, of.rank_offset);
+    return std::tuple(of.incarnation, of.epoch, of.state, of.rank_offset, of.retention.years);
   };
   if (keeps_feed(state.site.role) && (before == nullptr || shape(*before) != shape(row)) &&
       !contains(applied.reshaped, bucket)) {

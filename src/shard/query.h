@@ -138,6 +138,17 @@ struct RecordsStamp {
   void fields(auto& a) { a(value); }
 };
 
+// The default retention in a partition's row of the bucket.
+struct GetRetention {
+  std::string bucket;
+  void fields(auto& a) { a(bucket); }
+};
+struct GetRetentionReply {
+  uint32_t level = 0;  // of the shard
+  uint32_t years = 0;  // as in Retention
+  void fields(auto& a) { a(level, years); }
+};
+
 // What this shard holds of the buckets in [first, last], by name: at most kMaxListedBuckets, then
 // `more`. Releases before feature level 1 do not know this query.
 struct GetUsage {
@@ -191,12 +202,13 @@ struct GetOutcomeReply {
   std::string reply;  // kAnswered: encode(Reply)
 };
 
-using Query = OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads,
-                    ListParts, GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers,
-                    GetIndexes, GetPosition, GetRegistry, GetKeyUses, GetSite, GetShardSite,
-                    ReadSiteFeed, CompareItems, FetchBody, ListLost, ListItems, FindCopies,
-                    ReadVersions, ScanKeys, ReadTierWork, ReadRelocations, IsLocal, GetRecordsStamp,
-                    ListBacklogs, LocateBodies, FindPart, FindTierObjects, ReadDoubts>;
+using Query =
+    OneOf<GetObject, ListPartition, GetBucket, ListBuckets, GetUsers, ListUploads, ListParts,
+          GetUsage, GetObjects, GetOutcome, ReadFeed, ReadConsumers, GetIndexes, GetPosition,
+          GetRegistry, GetKeyUses, GetSite, GetShardSite, ReadSiteFeed, CompareItems, FetchBody,
+          ListLost, ListItems, FindCopies, ReadVersions, ScanKeys, ReadTierWork, ReadRelocations,
+          IsLocal, GetRecordsStamp, ListBacklogs, LocateBodies, FindPart, FindTierObjects,
+          ReadDoubts, GetRetention>;
 
 std::string encode_query(const Query& query);
 Result<Query> decode_query(std::string_view bytes);

@@ -41,6 +41,7 @@ Result<std::string> answer(const Source& from, const GetUsers& get);
 Result<std::string> answer(const Source& from, const GetKeyUses& get);
 Result<std::string> answer(const Source& from, const ListUploads& list);
 Result<std::string> answer(const Source& from, const ListParts& list);
+Result<std::string> answer(const Source& from, const GetRetention& get);
 Result<std::string> answer(const Source& from, const GetUsage& get);
 Result<std::string> answer(const Source& from, const ReadFeed& read);
 Result<std::string> answer(const Source& from, const ReadConsumers& read);

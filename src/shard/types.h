@@ -80,8 +80,12 @@ struct ObjectLock {
 // What new objects of a bucket get that come without a mode of their own.
 struct Retention {
   ObjectLock::Mode mode = ObjectLock::Mode::kNone;
-  uint32_t days = 0;
+  uint32_t days = 0;  // 365 for each year
+  // If set, they count instead, by the calendar. A row has them from the level kCalendarYears on.
+  uint32_t years = 0;
   bool operator==(const Retention&) const = default;
+
+  Retention without_years() const { return {mode, days}; }
 };
 
 // What a client sends with an object, besides its bytes.

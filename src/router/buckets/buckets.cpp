@@ -676,7 +676,8 @@ Status Buckets::sweep(Instant deadline) {
     if (bucket.state == BucketState::kReopening) runtime_.probe("bucket.rolled_forward");
     if (!moved.ok() && first_failure.ok()) first_failure = moved;
   }
-  return first_failure;
+  DRUMLIN_TRY(first_failure);
+  return add_years_to_rows(std::min(deadline, after(runtime_.clock(), kSweepTimePerBucket)));
 }
 
 }  // namespace drumlin::router

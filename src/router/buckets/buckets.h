@@ -123,6 +123,7 @@ class Buckets {
                                   Instant deadline);
   Status finish_reopen(const shard::BucketRecord& bucket, Instant deadline);
   Status roll_forward(const shard::BucketRecord& bucket, Instant deadline);
+  Status add_years_to_rows(Instant deadline);
   void remember(const shard::BucketRecord& bucket);
   void forget(std::string_view name);
 
@@ -136,6 +137,7 @@ class Buckets {
   std::optional<uint64_t> all_stamp_;  // as shard::RecordsStamp, from before `all_` was read
   Policies policies_;
   std::map<uint64_t, uint64_t> tried_epochs_;  // by incarnation: see try_to_complete_change()
+  std::set<std::pair<uint64_t, uint64_t>> with_years_;  // incarnations and epochs of complete rows
   // Simulation only: a step that comes again with the first one after `due`.
   struct Late {
     uint32_t shard;

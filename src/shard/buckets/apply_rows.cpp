@@ -5,6 +5,7 @@
 #include "shard/consumers/apply.h"
 #include "shard/indexes/apply.h"
 #include "shard/objects/apply.h"
+#include "shard/objects/object_lock.h"
 
 namespace drumlin::shard {
 namespace {
@@ -65,11 +66,12 @@ Result<Reply> apply(Context& c, const ReopenRow& reopen) {
       found->state == RowState::kTombstone) {
     return only(Code::kAborted);
   }
+  const Retention retention = retention_at_level(reopen.retention, c.state.level);
   if (found->epoch < reopen.epoch) {
     found->epoch = reopen.epoch;
     found->state = RowState::kOpen;
     found->versioning = reopen.versioning;
-    found->retention = reopen.retention;
+    found->retention = retention;
     if (reopen.feed_until != WallTime()) {
       // What has changed since the feed ended is not in it.
       if (!found->records(c.state.time.instant)) found->feed.since = c.index();
@@ -81,6 +83,11 @@ Result<Reply> apply(Context& c, const ReopenRow& reopen) {
     DRUMLIN_TRY(declare_indexes(c, *found, reopen.indexes));
     c.write_bucket_row(reopen.bucket, *found);
     return only(Code::kOk);
+  }
+  // The row may have got this epoch at an older level, or from an earlier release.
+  if (retention.years != 0 && found->retention == retention.without_years()) {
+    found->retention = retention;
+    c.write_bucket_row(reopen.bucket, *found);
   }
   return only(found->state == RowState::kOpen ? Code::kOk : Code::kAborted);
 }

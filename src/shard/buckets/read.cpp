@@ -44,6 +44,12 @@ Result<std::string> answer(const Source& from, const GetRecordsStamp& /*get*/) {
   return encode_value(RecordsStamp{from.records_stamp});
 }
 
+Result<std::string> answer(const Source& from, const GetRetention& get) {
+  DRUMLIN_ASSIGN(const auto row,
+                 read_value<BucketRow>(from.view, from.keys.row(get.bucket), "bucket row"));
+  return encode_value(GetRetentionReply{from.state.level, row ? row->retention.years : 0});
+}
+
 Result<std::string> answer(const Source& from, const GetUsage& get) {
   GetUsageReply reply;
   reply.counted = true;

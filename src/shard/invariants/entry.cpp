@@ -81,7 +81,9 @@ void check_bucket_row(const BucketRow& before, const BucketRow& after) {
   if (after.epoch != before.epoch) return;
   // A router that knows the epoch relies on what the row had in that epoch.
   DRUMLIN_CHECK(before.state != RowState::kClosed || after.state != RowState::kOpen);
-  DRUMLIN_CHECK(after.versioning == before.versioning && after.retention == before.retention);
+  DRUMLIN_CHECK(after.versioning == before.versioning);
+  DRUMLIN_CHECK(before.retention == after.retention ||
+                before.retention == after.retention.without_years());
 }
 
 void check_command(const Context& c, Locking locking, bool obeys_locks, const Reply& reply) {

@@ -144,7 +144,7 @@ Status write_object(Context& c, const ObjectName& name, Found before, ObjectAttr
   DRUMLIN_ASSIGN(const auto row, c.bucket_row(name.bucket));
   if (row && row->retention.days > 0 && record.attributes.lock.mode == ObjectLock::Mode::kNone) {
     record.attributes.lock.mode = row->retention.mode;
-    record.attributes.lock.until = c.date() + row->retention.days * std::chrono::days(1);
+    record.attributes.lock.until = retained_until(row->retention, c.date());
   }
   record.size = stored.size;
   record.body = stored.body;

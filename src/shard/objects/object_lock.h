@@ -17,4 +17,11 @@ bool may_replace(const ObjectLock& before, const ObjectLock& now, WallTime date,
 // bypass.
 bool may_change_mode(const ObjectLock& before, const ObjectLock& now, WallTime date, bool bypasses);
 
+// When the default retention of a version from that date ends. A 29 February that the last year
+// lacks becomes 1 March.
+WallTime retained_until(const Retention& retention, WallTime date);
+
+// What a bucket row stores of it in a shard of that feature level.
+Retention retention_at_level(const Retention& retention, uint32_t level);
+
 }  // namespace drumlin::shard

@@ -20,11 +20,14 @@ void take_settings(BucketRecord& record, const BucketRow& row) {
     set_item(record, kVersioningItem,
              row.versioning == Versioning::kEnabled ? kVersioningEnabled : kVersioningSuspended);
   }
-  if (row.retention == retention_in(record.setting(kObjectLockItem))) return;
+  const Retention recorded = retention_in(record.setting(kObjectLockItem));
+  // A row may be from before the level kCalendarYears.
+  if (row.retention == recorded || row.retention == recorded.without_years()) return;
   std::string lock = "Enabled";
   if (row.retention.mode != ObjectLock::Mode::kNone) {
     lock += row.retention.mode == ObjectLock::Mode::kCompliance ? " COMPLIANCE " : " GOVERNANCE ";
-    lock += std::to_string(row.retention.days) + " Days";
+    lock += row.retention.years != 0 ? std::to_string(row.retention.years) + " Years"
+                                     : std::to_string(row.retention.days) + " Days";
   }
   set_item(record, kObjectLockItem, lock);
 }

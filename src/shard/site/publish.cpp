@@ -13,6 +13,7 @@
 #include "shard/indexes/rows.h"
 #include "shard/objects/expiry.h"
 #include "shard/objects/kept_versions.h"
+#include "shard/objects/object_lock.h"
 #include "shard/site/items.h"
 #include "shard/site/roles.h"
 #include "shard/txn/codec.h"
@@ -243,7 +244,7 @@ class Publisher {
       row->epoch = item->epoch;
       row->state = item->state;
       row->versioning = item->versioning;
-      row->retention = item->retention;
+      row->retention = retention_at_level(item->retention, c_.state.level);
       row->feed.until = item->feed_until;
       row->rank_offset = item->rank_offset;
       DRUMLIN_TRY(declare_consumers(c_, *row, item->consumers));

@@ -41,6 +41,32 @@ TEST(Buckets, ACreationPassesTheRowOfAHistoryThatWasGivenUp) {
   });
 }
 
+TEST(Buckets, RowsGetTheYearsOfARetentionOnceTheyHaveTheLevel) {
+  Cluster c;
+  c.run([&] {
+    Driver d(c);
+    const shard::RaiseLevel older{shard::kCalendarYears - 1, "a name"};
+    for (uint32_t s = 0; s < kShards; ++s)
+      ASSERT_TRUE(d.shards->write(s, command_of(older), c.in(5s)).ok());
+    ASSERT_TRUE(d.buckets.create("b", c.in(5s)).ok());
+    ASSERT_TRUE(d.buckets.set({"b", "versioning", "Enabled"}, c.in(5s)).ok());
+    ASSERT_TRUE(d.buckets.set({"b", "object-lock", "Enabled COMPLIANCE 7 Years"}, c.in(5s)).ok());
+    const auto expect_after_sweep = [&](uint32_t years) {
+      EXPECT_TRUE(d.buckets.sweep(c.in(5s)).ok());
+      for (uint32_t s = 0; s < kShards; ++s) {
+        const std::string answer = c.ask(s, shard::GetRetention{"b"});
+        EXPECT_EQ(decode_value<shard::GetRetentionReply>(answer, "answer").value().years, years);
+      }
+    };
+    expect_after_sweep(0);
+    raise_all(c);
+    expect_after_sweep(7);
+    const uint64_t proposals = c.proposals;
+    EXPECT_TRUE(Driver(c).buckets.sweep(c.in(5s)).ok());
+    EXPECT_EQ(c.proposals, proposals);
+  });
+}
+
 TEST(Buckets, AChangeOutlastsAQueueThatIsFullForAMoment) {
   Cluster c;
   c.run([&] {

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/rng.h"
+#include "base/text/utc.h"
 #include "shard/invariants/check_rows.h"
 #include "shard/invariants/row_owners.h"
 #include "tests/shard/replica.h"
@@ -282,8 +283,22 @@ TEST_F(VersionsTest, ARetentionOfTheBucketIsForObjectsWithoutOne) {
   const ObjectLock lock = get("k").object->attributes.lock;
   EXPECT_EQ(lock, (ObjectLock{ObjectLock::Mode::kCompliance, at(7) + 48h, false}));
   EXPECT_EQ(retention_in("Enabled GOVERNANCE 2 Years"),
-            (Retention{ObjectLock::Mode::kGovernance, 730}));
+            (Retention{ObjectLock::Mode::kGovernance, 730, 2}));
   EXPECT_EQ(retention_in("Enabled"), Retention());
+}
+
+TEST_F(VersionsTest, ARetentionInYearsFollowsTheCalendar) {
+  const auto until = [&](const std::string& years, std::string_view written) {
+    ++epoch;
+    const Retention retention = retention_in("Enabled COMPLIANCE " + years + " Years");
+    const WallTime date = parse_rfc3339(written).value();
+    r.run(ReopenRow{{"b", kIncarnation, epoch, false, Versioning::kEnabled, retention}}, {}, date);
+    r.run(put("k", "x", kIncarnation, epoch), {}, date);
+    return rfc3339(get("k").object.value().attributes.lock.until);
+  };
+  EXPECT_EQ(until("10", "2027-01-10T12:30:00Z"), "2037-01-10T12:30:00.000Z");
+  EXPECT_EQ(until("1", "2028-02-29T23:00:00Z"), "2029-03-01T23:00:00.000Z");
+  EXPECT_EQ(until("4", "2028-02-29T23:00:00Z"), "2032-02-29T23:00:00.000Z");
 }
 
 // What a client knows of a key: its versions, the latest first.
