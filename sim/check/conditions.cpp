@@ -101,7 +101,9 @@ bool History::told_before(uint32_t shard, LogIndex index, const shard::Command& 
     const bool final =
         transacts ? reply.detail == shard::Detail::kAnswered : reply.code == Code::kOk || !uploads;
     const WallTime latest = has_bounds ? std::max(now, command.log_time) : now;
-    if (reply.code != Code::kAborted && final) told_[{shard, request}] = {bytes, latest};
+    const bool denied =
+        reply.detail == shard::Detail::kRetained && level >= shard::kUnstoredLockRefusals;
+    if (reply.code != Code::kAborted && final && !denied) told_[{shard, request}] = {bytes, latest};
     return false;
   }
   verdict_.evaluated("retry");

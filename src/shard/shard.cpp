@@ -38,9 +38,11 @@ bool changes_rows(const kv::Batch& batch, const std::string& prefix) {
 }
 
 // Whether a retry of the client gets the same reply, under the id that the client gave the request.
-bool is_outcome(const Payload& payload, const Reply& reply) {
+bool is_outcome(const Payload& payload, const Reply& reply, uint32_t level) {
   // A sender with a stale bucket record asks again: that was no answer to the client yet.
   if (reply.code == Code::kAborted) return false;
+  // As any other denial, that of an object lock ends with its cause.
+  if (reply.detail == Detail::kRetained && level >= kUnstoredLockRefusals) return false;
   // An upload that was not completed may be tried again, under the one id that it has.
   if (holds_alternative<CompleteUpload>(payload)) return reply.code == Code::kOk;
   // A transaction has its outcome when its anchor has decided.
@@ -206,7 +208,7 @@ Result<std::string> Shard::perform(Context& c, kv::Batch& batch, const Command& 
   std::string encoded = encode(reply);
   const uint64_t index = state.applied.value();
   if (on_disk) DRUMLIN_TRY(purge_outcomes(c.rows, keys_, index, state.time.instant));
-  const bool is_kept = request && is_outcome(command.payload, reply);
+  const bool is_kept = request && is_outcome(command.payload, reply, state.level);
   if (is_kept && on_disk)
     DRUMLIN_TRY(record_outcome(c.rows, keys_, request, index, c.latest_instant(), encoded));
   DRUMLIN_ASSIGN(const uint64_t added, c.rows.flush(batch));

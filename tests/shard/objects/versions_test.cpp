@@ -219,6 +219,17 @@ TEST_F(VersionsTest, ALockedVersionStaysUntilItsTimeIsOver) {
   EXPECT_EQ(remove_at(held, 3000, true), Code::kPermissionDenied);
 }
 
+TEST_F(VersionsTest, TheRefusalByALockIsNotStoredForRetries) {
+  set(Versioning::kEnabled);
+  Put held = put("k", "x", kIncarnation, epoch);
+  held.attributes.lock.hold = true;
+  const uint64_t id = r.run(held).version;
+  const DeleteIf request{del("k", kIncarnation, epoch), {}, {1, 2}, id};
+  EXPECT_EQ(r.run(request).detail, Detail::kRetained);
+  r.run(SetLock{"b", kIncarnation, epoch, "k", id, true, {}});
+  EXPECT_EQ(r.run(request).code, Code::kOk);
+}
+
 TEST_F(VersionsTest, NoWriteReplacesALockedNullVersion) {
   Put held = put("k", "x");
   held.attributes.lock.hold = true;
