@@ -18,6 +18,16 @@ constexpr size_t kMaxTokenBytes = 64;
 constexpr uint64_t kImpossibleVersion = UINT64_MAX;
 constexpr int kRenameAttempts = 4;  // both objects may change after their conditions are checked
 
+// As the key in a path is checked.
+Outcome<std::string> as_source_key(std::string key, std::string_view header) {
+  if (key.empty() || !valid_utf8(key) || key.contains('\0')) {
+    return invalid_argument("The source of a rename must be a key: UTF-8 without NUL.", kSource,
+                            header);
+  }
+  if (key.size() > kMaxKeyBytes) return ErrorCode::kKeyTooLong;
+  return key;
+}
+
 // "/bucket/key" and "bucket/key" as in the source of a copy, and "key", which most clients send.
 Outcome<std::string> source_key(const Context& context, const Request& request) {
   const std::string_view text = request.head.headers.get(kSource);
@@ -28,18 +38,20 @@ Outcome<std::string> source_key(const Context& context, const Request& request) 
   }
   const std::string bucket = request.target.bucket + "/";
   if (decoded->starts_with(bucket)) {
+    Outcome<std::string> rest = as_source_key(decoded->substr(bucket.size()), text);
+    if (!as_source_key(*decoded, text).ok()) return rest;
     // A key may begin with the name of its bucket.
     const auto as_key = context.ask(store::GetObject{request.target.bucket, *decoded});
     if (!as_key.ok() && !as_key.is(Code::kPermissionDenied)) {
       return bucket_error(as_key.status(), request.target.bucket);
     }
-    if (!as_key.ok() || !as_key->found) return decoded->substr(bucket.size());
+    if (!as_key.ok() || !as_key->found) return rest;
     return invalid_argument(
         "The source of the rename may be a key, or a bucket and a key: write it as /BUCKET/KEY.",
         kSource, text);
   }
-  if (decoded->starts_with("/" + bucket)) return decoded->substr(bucket.size() + 1);
-  return *decoded;
+  const bool has_bucket = decoded->starts_with("/" + bucket);
+  return as_source_key(decoded->substr(has_bucket ? bucket.size() + 1 : 0), text);
 }
 
 // SDKs send a token with each rename, the same with each retry.

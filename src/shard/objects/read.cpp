@@ -262,7 +262,7 @@ Status find_object(const Source& from, const GetObject& get, GetObjectReply& rep
   if (row == nullptr || row->versioning == Versioning::kNever) return {};
   if (reply.object) {
     reply.named = NamedVersion::of(*reply.object, false);
-  } else {
+  } else if (!get.key.contains('\0')) {  // with one, it would match the rows of another key
     DRUMLIN_ASSIGN(auto marker, latest_kept(from.view, from.keys, get.incarnation, get.key));
     if (marker) show(std::move(marker->version), reply);
   }

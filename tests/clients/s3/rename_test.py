@@ -60,6 +60,13 @@ class RenameTest(WorldTest):
         self.assertEqual(second["Body"].read(), pieces[1])
         self.assertEqual((second["ETag"], second["PartsCount"]), (tag, 2))
 
+    def test_the_source_must_be_a_key(self) -> None:
+        s3, bucket = self.world.s3(), self.bucket()
+        for source in ("a%00b", "%ff", f"/{bucket}/", f"{bucket}/", f"{bucket}/a%00", "x" * 1025):
+            self.refused(400, s3.rename_object, Bucket=bucket, Key="new", RenameSource=source)
+        s3.put_object(Bucket=bucket, Key="x" * 1024, Body=b"")
+        s3.rename_object(Bucket=bucket, Key="new", RenameSource=f"{bucket}/{'x' * 1024}")
+
     def test_conditions(self) -> None:
         s3, bucket = self.world.s3(), self.bucket()
         one = s3.put_object(Bucket=bucket, Key="one", Body=b"1")["ETag"]
