@@ -25,6 +25,74 @@ std::string lifecycle_rule(std::string_view id, std::string_view filter, std::st
                      filter, action);
 }
 
+// Enough that a walk is still busy with them when the client has made its change.
+constexpr int kRacedItems = 24;
+
+// Sets the only rule, and asks for `watched` until the answer has changed, or a walk is overdue.
+bool await_walk(RoundClient& client, const std::string& bucket, std::string_view action,
+                const std::string& watched) {
+  const auto before = client.ask({"GET", watched});
+  const std::string body = fmt::format("<LifecycleConfiguration>{}</LifecycleConfiguration>",
+                                       lifecycle_rule("raced", "<Prefix></Prefix>", action));
+  if (!before || !client.expect(200, {"PUT", bucket + "?lifecycle", body})) return false;
+  for (const Instant end = client.runtime.clock().now() + 1s; client.runtime.clock().now() < end;) {
+    const auto now = client.ask({"GET", watched});
+    if (!now) return false;
+    if (now->body != before->body) return true;
+    (void)client.runtime.sleep_for(5ms);
+  }
+  return false;
+}
+
+// Deletes the version that a rule keeps, while the rule deletes older ones. It must keep the next.
+void race_with_expiry(RoundClient& client, const std::string& bucket) {
+  if (!client.expect(200, {"PUT", bucket}) || !set_versioning(client, bucket, /*enabled=*/true))
+    return;
+  std::vector<std::string> targets;  // the latest is last
+  for (int day = 1; day <= kRacedItems; ++day) {
+    http::Headers date;
+    date.set(kSourceDateHeader, fmt::format("1980-01-{:02}T00:00:00Z", day));
+    const auto put = client.expect(200, {"PUT", bucket + "/k", "old", date});
+    if (!put) return;
+    targets.push_back(
+        fmt::format("{}/k?versionId={}", bucket, put->headers.get("x-amz-version-id")));
+  }
+  const std::string action = fmt::format(
+      "<NoncurrentVersionExpiration><NoncurrentDays>{}</NoncurrentDays><NewerNoncurrentVersions>1"
+      "</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+      kDaysOfRules);
+  if (!await_walk(client, bucket, action, targets[kRacedItems - 3]) ||
+      !client.expect(204, {"DELETE", targets[kRacedItems - 2]})) {
+    return;
+  }
+  const auto first = list_all_versions(client, bucket, 1000, /*with_delimiter=*/false);
+  if (!first || first->versions.size() < 2) return;
+  (void)client.runtime.sleep_for(500ms);
+  const auto later = list_all_versions(client, bucket, 1000, /*with_delimiter=*/false);
+  if (later && std::ranges::count(later->versions, first->versions[1]) == 0)
+    client.violation("a rule has deleted the newest noncurrent version, " + first->versions[1]);
+}
+
+// Deletes a rule while it aborts uploads. Those that are left then must stay.
+void race_with_aborts(RoundClient& client, const std::string& bucket) {
+  if (!client.expect(200, {"PUT", bucket})) return;
+  for (int i = 0; i < kRacedItems; ++i) {
+    if (!client.expect(200, {"POST", bucket + "/k?uploads"})) return;
+  }
+  (void)client.runtime.sleep_for(2 * kSimulatedDay);
+  const bool began = await_walk(client, bucket,
+                                "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1"
+                                "</DaysAfterInitiation></AbortIncompleteMultipartUpload>",
+                                bucket + "?uploads");
+  if (!client.expect(204, {"DELETE", bucket + "?lifecycle"}) || !began) return;
+  const auto first = client.expect(200, {"GET", bucket + "?uploads"});
+  (void)client.runtime.sleep_for(500ms);
+  const auto later = client.expect(200, {"GET", bucket + "?uploads"});
+  if (!first || !later) return;
+  client.compare("after the deletion of its rule, the list of uploads",
+                 xml_elements(later->body, "UploadId"), xml_elements(first->body, "UploadId"));
+}
+
 }  // namespace
 
 // Sizes do not apply to markers, and markers have no tags.
@@ -71,6 +139,8 @@ bool LifecycleRound::step(RoundClient& client) {
     // Nodes walk the bucket twice a second.
     (void)client.runtime.sleep_for(600ms);
     compare_all(client);
+    if (phase_ == Phase::kDone && client.has_newest_level())
+      (has_uploads_ ? race_with_aborts : race_with_expiry)(client, bucket_ + "-raced");
   }
   return phase_ != Phase::kDone;
 }

@@ -5,6 +5,8 @@
 //
 // Each version is imported with a date long ago, or is too new for any rule. So the final state
 // does not depend on when, or in how many walks, the rules are applied.
+//
+// At last, in a second bucket, it deletes a kept version or a rule in the middle of a walk.
 #pragma once
 
 #include <cstdint>

@@ -31,6 +31,10 @@ RoundClient::RoundClient(World& world, Runtime& of, Cluster& in, CallRecorder& r
       s3_(world, of, in, recorder, "rounds s3", kRoundClientNumber, stopped),
       api_(of, world.stream("rounds api"), in, 1, in.nodes()) {}
 
+bool RoundClient::has_newest_level() const {
+  return cluster.config(1).feature_level >= shard::kNewestLevel && cluster.serves_all_features();
+}
+
 S3Answer RoundClient::send(const Request& request) {
   if (request.target.starts_with("/v1/")) {
     api_.choose_node();

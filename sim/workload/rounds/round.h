@@ -40,6 +40,8 @@ class RoundClient {
                const std::vector<std::string>& expected);
   void violation(const std::string& text) const { cluster.verdict().safety(checker_, text); }
   void reached(std::string_view probe) const { world_.chaos().reached(probe); }
+  // Whether every shard has reached the newest feature level.
+  bool has_newest_level() const;
   WallTime true_time() const { return world_.true_time(); }
   backup::Node backup_node() { return sim::backup_node(runtime, rng, cluster, stopped_); }
 
