@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/hash/digest.h"
+#include "base/text/utc.h"
+#include "http/date.h"
 #include "sim/workload/rounds/version_list.h"
 
 namespace drumlin::sim {
@@ -120,9 +122,11 @@ bool VersionsRound::step(RoundClient& client) {
 void VersionsRound::configure(RoundClient& client) {
   if (versioning_ == Versioning::kEnabled && will_lock_) {
     const std::string mode = client.rng.chance(1, 2) ? client.rng.pick(kRetentionModes) : "";
+    const bool in_years = client.rng.chance(1, 2);
+    has_calendar_years_ = in_years && !mode.empty() && client.has_newest_level();
     const std::string rule =
         fmt::format("<Rule><DefaultRetention><Mode>{}</Mode>{}</DefaultRetention></Rule>", mode,
-                    client.rng.chance(1, 2) ? "<Years>10</Years>" : "<Days>3000</Days>");
+                    in_years ? "<Years>10</Years>" : "<Days>3000</Days>");
     has_lock_ = enable_object_lock(client, bucket_, mode.empty() ? "" : rule);
     if (has_lock_) default_mode_ = mode;
     return;
@@ -147,6 +151,7 @@ void VersionsRound::write(RoundClient& client, const std::string& key, bool dele
   }
   version.has_source_date = rng.chance(1, 4);
   if (version.has_source_date) headers.set(kSourceDateHeader, "1980-05-01T12:00:00Z");
+  version.has_ten_years = has_lock_ && has_calendar_years_ && !version.has_source_date;
   int status = deletes ? 204 : 200;
   if (rng.chance(1, versioning_ == Versioning::kEnabled ? 2 : 10)) {
     version.id = rng.pick(kIdsOfSources);
@@ -185,6 +190,8 @@ void VersionsRound::change_lock(RoundClient& client, const std::string& key, Ver
         fmt::format("<LegalHold><Status>{}</Status></LegalHold>", version.held ? "OFF" : "ON");
     if (client.expect(200, {"PUT", target_of(key, version.id, "legal-hold"), body}))
       version.held = !version.held;
+    if (version.held && !version.is_retained(true) && client.has_newest_level() && rng.chance(1, 2))
+      delete_after_release(client, key, std::string(version.id));
     return;
   }
   const std::string mode = rng.pick(kRetentionModes);
@@ -202,6 +209,19 @@ void VersionsRound::change_lock(RoundClient& client, const std::string& key, Ver
     version.until = until;
   }
   if (rng.chance(1, 2)) compare_version(client, key, version);
+}
+
+// The refusal by a hold is not stored under the id of the request.
+void VersionsRound::delete_after_release(RoundClient& client, const std::string& key,
+                                         const std::string& id) {
+  RoundClient::Request removal{"DELETE", target_of(key, id), {}, bypass_header(true)};
+  removal.headers.set("x-drumlin-request-id", fmt::format("{}-{}", bucket(), steps_));
+  client.expect(403, removal);
+  const std::string release = "<LegalHold><Status>OFF</Status></LegalHold>";
+  if (!client.expect(200, {"PUT", target_of(key, id, "legal-hold"), release})) return;
+  find(key, id)->held = false;
+  if (client.expect(204, removal))
+    std::erase_if(keys_[key], [&](const Version& each) { return each.id == id; });
 }
 
 void VersionsRound::change_tag_or_acl(RoundClient& client, const std::string& key,
@@ -283,6 +303,13 @@ bool VersionsRound::compare_version(RoundClient& client, const std::string& key,
                  {version.body, version.meta, version.content_type, version.mode,
                   std::to_string(version.until), version.held ? "held" : "",
                   version.has_source_date ? "1980" : "", version.tag.empty() ? "" : "tagged"});
+  const auto written = http::parse_date(header("Last-Modified"));
+  const auto retained = parse_rfc3339(header("x-amz-object-lock-retain-until-date"));
+  // Any ten years have a leap day.
+  if (version.has_ten_years && version.until == 0 && written && retained &&
+      *retained - *written < std::chrono::days(3651)) {
+    client.violation(fmt::format("{} is retained for less than ten years", what));
+  }
   const bool of_tags = !version.tag.empty() && client.rng.chance(1, 2);
   const auto more =
       client.expect(200, {"GET", target_of(key, version.id, of_tags ? "tagging" : "acl")});

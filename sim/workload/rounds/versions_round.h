@@ -23,8 +23,9 @@ class VersionsRound final : public Round {
     bool is_public = false;
     bool has_source_date = false;
     bool held = false;
-    std::string mode = {};  // of its retention
-    uint64_t until = 0;     // a year; 0: by the bucket's default, which ends earlier
+    std::string mode = {};       // of its retention
+    uint64_t until = 0;          // a year; 0: by the bucket's default, which ends earlier
+    bool has_ten_years = false;  // by that default, from its own date and by the calendar
 
     bool is_retained(bool bypasses) const {
       return !mode.empty() && !(bypasses && mode == "GOVERNANCE");
@@ -62,6 +63,7 @@ class VersionsRound final : public Round {
   void write(RoundClient& client, const std::string& key, bool deletes);
   void delete_version(RoundClient& client, const std::string& key);
   void change_lock(RoundClient& client, const std::string& key, Version& version);
+  void delete_after_release(RoundClient& client, const std::string& key, const std::string& id);
   void change_tag_or_acl(RoundClient& client, const std::string& key, Version& version);
   void copy_version(RoundClient& client, const std::string& key, const Version& source);
   void describe(RoundClient& client, const std::string& key);
@@ -75,6 +77,7 @@ class VersionsRound final : public Round {
   Versioning versioning_ = Versioning::kNever;
   bool has_lock_ = false;
   std::string default_mode_;
+  bool has_calendar_years_ = false;  // that default is in years, and all shards count leap days
   uint32_t steps_ = 0;
   Keys keys_;
 };
