@@ -120,7 +120,7 @@ class Merger {
       : log_(log), options_(options), out_(options.shard), rows_(out_.rows) {}
 
   Result<Merged> run(std::span<const RecoveredState> recovered) {
-    LogIndex last = options_.only_replica ? log_.last() : log_.start;
+    LogIndex last = options_.only_voter ? log_.last() : log_.start;
     if (!recovered.empty()) last = std::max(last, recovered.back().applied);
     if (!std::ranges::all_of(recovered, &RecoveredState::exact))
       bases_ = bases_in(recovered, rows_.keys, log_);

@@ -55,8 +55,8 @@ struct Merged {
 
 struct MergeOptions {
   uint32_t shard = 0;
-  bool only_replica = false;  // then every entry of the log is committed
-  uint32_t level = 0;         // the feature level, if no meta record is left
+  bool only_voter = false;  // this node is: then every entry of the log is committed
+  uint32_t level = 0;       // the feature level, if no meta record is left
   // Adds the rows of buckets that are missing, without which a replay would refuse their writes.
   std::function<Status(ShardRows&)> add_bucket_rows;
 };

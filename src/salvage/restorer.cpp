@@ -66,7 +66,7 @@ Result<Merged> Restorer::merged(uint32_t shard, const ShardLog& log,
       if (found) recovered.push_back(std::move(*found));
     }
   }
-  const MergeOptions options{shard, options_.replicas[shard].size() == 1, options_.level,
+  const MergeOptions options{shard, options_.votes_alone.contains(shard), options_.level,
                              [this](ShardRows& rows) { return catalogue_.add_bucket_rows(rows); }};
   DRUMLIN_ASSIGN(Merged out, merge(std::move(recovered), log, options));
   if (shard == shard::kCatalogueShard) {
@@ -76,7 +76,8 @@ Result<Merged> Restorer::merged(uint32_t shard, const ShardLog& log,
   return out;
 }
 
-bool Restorer::has_all_replicas(uint32_t shard) const {
+bool Restorer::may_lose(uint32_t shard) const {
+  if (options_.accept_loss) return true;
   return std::ranges::all_of(options_.replicas[shard], [this](NodeId node) {
     return std::ranges::find(directories_, node, &DataDirectory::node) != directories_.end();
   });
@@ -109,7 +110,7 @@ Result<std::optional<ShardReport>> Restorer::restore(uint32_t shard) {
   DRUMLIN_TRY(restore_bodies(state, log, report));
   DRUMLIN_TRY(finder_.obstacle());
   if (!searched_ && finder_.misses() != misses) return std::optional<ShardReport>();
-  report.written = report.complete() || options_.accept_loss || has_all_replicas(shard);
+  report.written = report.complete() || may_lose(shard);
   if (report.written && target_ != nullptr) {
     if (!report.complete()) DRUMLIN_TRY(options_.record_losses(report));
     DRUMLIN_TRY(write_state(state.rows));

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,11 @@ namespace drumlin::salvage {
 class Restorer {
  public:
   struct Options {
-    std::vector<std::vector<NodeId>> replicas;  // of each shard
-    uint32_t level = 0;                         // see MergeOptions
-    bool accept_loss = false;                   // write all shards: see ShardReport::written
+    // Of each shard: all nodes that may have a replica, whether they vote or not.
+    std::vector<std::vector<NodeId>> replicas;
+    std::set<uint32_t> votes_alone;  // the shards whose only voter is the node that is restored
+    uint32_t level = 0;              // see MergeOptions
+    bool accept_loss = false;        // write all shards: see ShardReport::written
     // Called before a state with losses is written, since a later run will consider it exact.
     std::function<Status(const ShardReport&)> record_losses;
   };
@@ -41,6 +44,9 @@ class Restorer {
   // retry. The writes are durable after the target's next flush.
   Result<std::optional<ShardReport>> restore(uint32_t shard);
   Status search_files();
+  // Whether the shard may give up what the directories lack: no other replica can have it, or the
+  // operator accepts that.
+  bool may_lose(uint32_t shard) const;
 
  private:
   Restorer(std::vector<DataDirectory> directories, kv::Kv* target, Options options);
@@ -55,7 +61,6 @@ class Restorer {
                               const std::string& name);
   Status write_body(const bodies::BodyKey& key, const Blob& bytes, const std::string& name);
   Status write_state(const ShardRows& rows);
-  bool has_all_replicas(uint32_t shard) const;
 
   const std::vector<DataDirectory> directories_;
   kv::Kv* const target_;

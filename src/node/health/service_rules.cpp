@@ -195,8 +195,14 @@ class Outage {
       return "an election takes seconds; if this lasts, `drumlin admin doctor` shows what the "
              "other nodes lack";
     }
-    if (members_of(facts_, *with_loss_).voters.size() == 1)
-      return "stop this node, and run `drumlin admin salvage`, which deletes nothing";
+    if (const auto members = members_of(facts_, *with_loss_); members.voters.size() == 1) {
+      if (members.learners.empty())
+        return "stop this node, and run `drumlin admin salvage`, which deletes nothing";
+      return "if this lasts, stop all nodes, and run `drumlin admin salvage` on the one that "
+             "votes, "
+             "with --from DIR for the others' data directories, or with --accept-loss if those "
+             "are gone";
+    }
     return fmt::format(
         "wait a minute, as other replicas may have the entries. If this lasts, `drumlin admin "
         "recover --shard {}` on a node that names the shard says what going on without them costs",

@@ -106,19 +106,22 @@ ShardNumbers Completeness::shards_without_state() const {
   return out;
 }
 
-// A node that does not answer may have a state.
+// A node that does not answer may have a state. Only voters count, since no other replica can lead.
 void Completeness::ask_other_nodes() {
-  std::map<uint32_t, size_t> without;  // of each shard, the number of replicas without a state
-  const auto count = [&](const ShardNumbers& answer) {
-    for (const uint32_t shard : answer.shards)
-      ++without[shard];
+  std::map<uint32_t, size_t> without;  // of each shard, the number of voters without a state
+  const auto count = [&](NodeId node, const ShardNumbers& answer) {
+    const auto& voters = parts_.registry.table().replicas;
+    for (const uint32_t shard : answer.shards) {
+      if (shard < voters.size())
+        without[shard] += std::ranges::contains(voters[shard], node) ? 1U : 0U;
+    }
   };
-  count(shards_without_state());
+  count(parts_.config.id, shards_without_state());
   for (const NodeId peer : parts_.nodes.peers()) {
     if (without.empty() || parts_.failed.cancelled()) break;
     const auto answer =
         parts_.nodes.call(peer, GetShardsWithoutState{}, after(parts_.runtime.clock(), 1s));
-    if (answer.ok()) count(*answer);
+    if (answer.ok()) count(peer, *answer);
   }
   const auto unsound = static_cast<size_t>(std::ranges::count_if(without, [&](const auto& each) {
     const auto& [shard, replicas] = each;

@@ -53,22 +53,13 @@ class Salvage {
     directories.insert(directories.begin(), std::move(own));
     if (!options_.dry_run) DRUMLIN_TRY(runtime_.offload([&] { return inherit_losses(); }));
     report("reading the logs");
-    const placement::ShardTable table =
-        config_.enrolled
-            ? membership::Enrollment::decode(config_.enrolled->enrollment)->registry.voters()
-            : membership::planned_table(config_);
-    const auto record_losses = [this](const salvage::ShardReport& shard) {
-      if (options_.on_loss) options_.on_loss(shard);
-      return storage_.quarantine->add_losses(shard.describe_losses());
-    };
+    const salvage::Restorer::Options how = restorer_options();
     DRUMLIN_ASSIGN(const auto restorer, runtime_.offload([&] {
-      return salvage::Restorer::open(
-          std::move(directories), storage_.kv.get(),
-          {table.replicas, config_.feature_level, options_.accept_loss, record_losses});
+      return salvage::Restorer::open(std::move(directories), storage_.kv.get(), how);
     }));
     std::vector<uint32_t> shards;
-    for (uint32_t shard = 0; shard < table.shards(); ++shard) {
-      if (std::ranges::count(table.replicas[shard], config_.id) != 0) shards.push_back(shard);
+    for (uint32_t shard = 0; shard < how.replicas.size(); ++shard) {
+      if (std::ranges::count(how.replicas[shard], config_.id) != 0) shards.push_back(shard);
     }
     DRUMLIN_ASSIGN(shards, restore(*restorer, shards));
     if (!shards.empty()) {
@@ -78,13 +69,38 @@ class Salvage {
     }
     std::ranges::sort(reports_, {}, &salvage::ShardReport::shard);
     if (options_.dry_run) return Salvaged{std::move(reports_), {}, drives_.missing};
-    DRUMLIN_TRY(finish(table));
+    DRUMLIN_TRY(finish(*restorer, how.votes_alone));
     return Salvaged{std::move(reports_), storage_.quarantine->losses_file(), drives_.missing};
   }
 
  private:
   void report(const std::string& step) const {
     if (options_.progress) options_.progress(step);
+  }
+
+  // A replica that does not vote may be the only intact one, so it counts like any other.
+  salvage::Restorer::Options restorer_options() {
+    salvage::Restorer::Options out;
+    std::vector<std::vector<NodeId>> voters;
+    if (config_.enrolled) {
+      const placement::Registry registry =
+          membership::Enrollment::decode(config_.enrolled->enrollment)->registry;
+      voters = registry.voters().replicas;
+      for (const placement::ShardRecord& shard : registry.shards)
+        out.replicas.emplace_back(shard.holders.begin(), shard.holders.end());
+    } else {
+      out.replicas = voters = membership::planned_table(config_).replicas;
+    }
+    for (uint32_t shard = 0; shard < voters.size(); ++shard) {
+      if (voters[shard] == std::vector{config_.id}) out.votes_alone.insert(shard);
+    }
+    out.level = config_.feature_level;
+    out.accept_loss = options_.accept_loss;
+    out.record_losses = [this](const salvage::ShardReport& shard) {
+      if (options_.on_loss) options_.on_loss(shard);
+      return storage_.quarantine->add_losses(shard.describe_losses());
+    };
+    return out;
   }
 
   // OfflineDrives skips a drive that it cannot open, whatever the cause.
@@ -170,13 +186,14 @@ class Salvage {
     return again;
   }
 
-  // The only replica of a shard has now applied all remaining entries, including those after a
-  // hole.
-  Status finish(const placement::ShardTable& table) {
+  // The only voter of a shard has now applied all remaining entries, including those after a hole.
+  // Its record of lost entries stays while another replica may have them.
+  Status finish(const salvage::Restorer& restorer, const std::set<uint32_t>& votes_alone) {
     DRUMLIN_TRY(runtime_.offload([&] { return storage_.kv->flush(); }));
     return superblock_->change([&](wal::Superblock& block) {
       std::erase_if(block.losses, [&](const auto& loss) {
-        return table.replicas.at(loss.first.value()) == std::vector{config_.id};
+        const auto shard = static_cast<uint32_t>(loss.first.value());
+        return votes_alone.contains(shard) && restorer.may_lose(shard);
       });
     });
   }

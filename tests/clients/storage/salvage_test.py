@@ -33,6 +33,8 @@ from support.program import run_drumlin
 from support.sites import WithSites
 from support.world import BINARY, World
 
+from growing import await_rest, join  # isort: skip
+
 
 def flip_row_of(node: Node, key: str, size: int) -> None:
     """The row of an object is found by its ETag."""
@@ -81,6 +83,28 @@ class Cluster(Drill):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn(f"Restored {len(self.objects)} objects. 2 of 2 shards are exactly as they were", done.stdout)
         self.assert_recovers()
+
+    def test_a_copy_that_does_not_vote_is_not_given_up(self) -> None:
+        self.world = self.enterContext(World(1, SHORT_LOG))
+        self.objects = SMALL
+        first = self.world.nodes[0]
+        second = join(self.world.cluster, first)
+        await_rest(first, 2)
+        s3 = self.world.s3()
+        s3.create_bucket(Bucket="drill")
+        for key, size in SMALL.items():
+            s3.put_object(Bucket="drill", Key=key, Body=body_of(key, size))
+        self.wait_for("a node is behind", self.all_equal)
+        self.stop()
+        flip_row_of(first, "small-020", SMALL["small-020"])
+
+        self.assertIn("NOT restored", admin(first, "salvage").stdout)
+        exact = f"Restored {len(SMALL)} objects. 2 of 2 shards are exactly as they were"
+        self.assertIn(exact, admin(second, "salvage").stdout)
+        (superblock,) = glob.glob(f"{second.data}/**/superblock", recursive=True)
+        self.assertIn(exact, admin(first, "salvage", "--from", os.path.dirname(superblock)).stdout)
+        self.world.cluster.start()
+        self.assertEqual(self.unreadable(), [])
 
     def test_one_node_adopts_its_bodies_and_deletes_the_damaged_store_when_complete(self) -> None:
         self.fill(3, SHORT_LOG, LARGE | SMALL)
