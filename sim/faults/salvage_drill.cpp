@@ -241,7 +241,14 @@ bool SalvageDrill::salvage(uint32_t node, bool with_others) {
     options.others.push_back({name_of_node(other), disks.back().get()});
   }
   // A salvage that dies before it reports may still have written something.
-  options.on_loss = [this](const salvage::ShardReport& report) {
+  options.on_loss = [this, node, with_others](const salvage::ShardReport& report) {
+    const raft::Nodes replicas = cluster_.replicas_of(report.shard);
+    if (!with_others && replicas.size() > 1 && replicas.contains(NodeId(node))) {
+      cluster_.verdict().safety(
+          "salvage",
+          fmt::format("node {} gives up data of shard {} without the other replicas' disks", node,
+                      report.shard));
+    }
     losses_[report.shard].push_back(report.losses);
     world_.event(nullptr, "salvage", report.shard, 0, report.describe_losses());
     if (!report.exact) cluster_.salvaged_with_losses(GroupId(report.shard), report.applied);
