@@ -8,6 +8,7 @@
 
 #include "salvage/owners.h"
 #include "salvage/pack_rows.h"
+#include "shard/buckets/namespaces.h"
 #include "shard/coding/rows.h"
 #include "shard/coding/types.h"
 #include "shard/consumers/types.h"
@@ -52,6 +53,7 @@ class Reconciler {
       return done;
     };
     DRUMLIN_TRY(rows_.each<shard::BucketRow>(keys_.row(""), reconcile_row));
+    report_other_rows();
     // No lost delete can be later than this.
     rows_.state.last_delete = rows_.state.version();
     rows_.state.site.forget_progress(rows_.state.applied.value());
@@ -361,23 +363,62 @@ class Reconciler {
     return {};
   }
 
-  void report_ranges(const std::string& bucket, const shard::BucketRow& row, uint64_t objects) {
-    if (row.state == shard::RowState::kTombstone) return;
-    const std::string prefix = keys_.objects(row.incarnation).substr(shard::Keys::kPrefixBytes);
-    const std::string own_row = keys_.row(bucket).substr(shard::Keys::kPrefixBytes);
-    const bool counted = row.usage.complete() && std::ranges::none_of(gaps_, [&](const Gap& gap) {
-                           return gap.contains(own_row);
-                         });
-    std::optional<uint64_t> missing;
-    if (counted) missing = row.usage.objects - std::min(row.usage.objects, objects);
-    const auto key_in = [&](const std::string& key) {
+  // The gaps among the rows that begin with `rows`, with their ends relative to that prefix.
+  std::vector<Gap> gaps_in(const std::string& rows) const {
+    const std::string prefix = rows.substr(shard::Keys::kPrefixBytes);
+    const auto rest_of = [&](const std::string& key) {
       return key.starts_with(prefix) ? key.substr(prefix.size()) : std::string();
     };
+    std::vector<Gap> out;
     for (const Gap& gap : gaps_) {
       if (gap.after >= shard::Keys::after_prefix(prefix)) continue;
       if (!gap.before.empty() && gap.before <= prefix) continue;
-      losses_.ranges.push_back({bucket, key_in(gap.after), key_in(gap.before), missing});
+      out.push_back({rest_of(gap.after), rest_of(gap.before), gap.sequence});
     }
+    return out;
+  }
+
+  void report_ranges(const std::string& bucket, const shard::BucketRow& row, uint64_t objects) {
+    if (row.state == shard::RowState::kTombstone) return;
+    const std::string own_row = keys_.row(bucket).substr(shard::Keys::kPrefixBytes);
+    const bool row_is_certain =
+        std::ranges::none_of(gaps_, [&](const Gap& gap) { return gap.contains(own_row); });
+    std::optional<uint64_t> missing;
+    if (row_is_certain && row.usage.complete())
+      missing = row.usage.objects - std::min(row.usage.objects, objects);
+    for (const Gap& gap : gaps_in(keys_.objects(row.incarnation)))
+      losses_.ranges.push_back({bucket, gap.after, gap.before, missing});
+    if (shard::is_namespace(bucket)) return;
+    if (row_is_certain && row.versioning == shard::Versioning::kNever) return;
+    // A zero byte and the rank follow the key. The keys at both ends may have lost versions too.
+    const auto key_of = [](const std::string& rest) { return rest.substr(0, rest.find('\0')); };
+    for (const Gap& gap : gaps_in(keys_.versions(row.incarnation)))
+      losses_.versions.push_back({bucket, key_of(gap.after), key_of(gap.before)});
+  }
+
+  // These rows can be neither rebuilt nor named.
+  void report_other_rows() {
+    using RemoteRow = shard::Keys::RemoteRow;
+    const auto note = [&](std::initializer_list<std::string> classes, std::string_view text) {
+      const auto has_gap = [&](const std::string& rows) { return !gaps_in(rows).empty(); };
+      if (std::ranges::any_of(classes, has_gap)) losses_.notes.emplace_back(text);
+    };
+    const auto all_like = [](const std::string& row) {
+      return row.substr(0, shard::Keys::kPrefixBytes + 1);
+    };
+    note({keys_.all_uploads(), keys_.all_parts()},
+         "incomplete uploads or their parts may be missing or outdated: begin them again");
+    note({keys_.all_prepared(), keys_.all_decided()},
+         "transactions that were in progress may be applied only in part: check their keys");
+    note({keys_.outcomes()},
+         "the answers to request ids may be missing: a repeated request may be applied twice");
+    note({all_like(keys_.consumers(0))},
+         "the positions of consumers may be missing or outdated: check what they have received");
+    note({keys_.all_indexes()},
+         "indexes may be missing or outdated: delete them, and declare them again");
+    note({keys_.remote(RemoteRow::kRemoval)},
+         "deletes that were not replicated yet may be forgotten: compare the destinations");
+    note({keys_.remote(RemoteRow::kRetired)}, "tiers may keep the bytes of deleted objects");
   }
 
   const std::vector<Gap>& gaps_;

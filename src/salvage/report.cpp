@@ -28,6 +28,14 @@ std::string ShardReport::describe_losses() const {
                    range.missing ? fmt::format("outdated; the shard lacks {}", *range.missing)
                                  : "missing or outdated");
   }
+  for (const LostVersions& range : losses.versions) {
+    fmt::format_to(
+        out,
+        "  bucket {}, keys from {} to {}: versions, their locks and delete markers may be "
+        "missing or outdated\n",
+        range.bucket, range.first.empty() ? "the start" : fmt::format("{:?}", range.first),
+        range.last.empty() ? "the end" : fmt::format("{:?}", range.last));
+  }
   const auto is_own_key = [](std::string_view name) {
     return name.starts_with(::drumlin::shard::kOwnKeyBucket);
   };

@@ -20,9 +20,18 @@ struct LostRange {
   std::optional<uint64_t> missing;
 };
 
+// Keys of a bucket whose earlier versions and delete markers were unreadable on every replica.
+// These may be lost, have an earlier lock, or be back although they were deleted.
+struct LostVersions {
+  std::string bucket;
+  std::string first;  // empty: from the first key
+  std::string last;   // empty: to the last key
+};
+
 struct Losses {
   std::vector<std::string> objects;  // their rows were found, but not their bodies
   std::vector<LostRange> ranges;
+  std::vector<LostVersions> versions;
   uint64_t entries = 0;  // lost log entries whose effects no replica has
   std::vector<std::string> notes;
 };

@@ -60,5 +60,39 @@ TEST_F(StagedAttributes, AreReportedAndRemovedIfTheBodyIsLostToo) {
   EXPECT_EQ(losses.objects, std::vector<std::string>{"b/k, of the primary and not published yet"});
 }
 
+// A bucket with versions, of which no replica has the rows between two others.
+struct LostRows : testing::Test {
+  static constexpr uint64_t kIncarnation = 3;
+
+  std::string report_of_gap(const std::string& after, const std::string& before) {
+    shard::BucketRow row{kIncarnation};
+    row.versioning = shard::Versioning::kEnabled;
+    merged.rows.put(keys.row("b"), row);
+    merged.gaps.push_back(
+        {after.substr(shard::Keys::kPrefixBytes), before.substr(shard::Keys::kPrefixBytes), 0});
+    const auto no_chunks = [](uint64_t, uint64_t, bool) { return std::nullopt; };
+    ShardReport report;
+    EXPECT_TRUE(reconcile(merged, no_chunks, report.losses).ok());
+    return report.describe_losses();
+  }
+
+  Merged merged{1};
+  const shard::Keys& keys = merged.rows.keys;
+};
+
+TEST_F(LostRows, OfEarlierVersionsAreReportedByTheirKeys) {
+  EXPECT_EQ(report_of_gap(keys.version(kIncarnation, "a", 9), keys.version(kIncarnation, "c", 5)),
+            "shard 0: some rows were unreadable, and are rebuilt\n"
+            "  bucket b, keys from \"a\" to \"c\": versions, their locks and delete markers may be "
+            "missing or outdated\n");
+}
+
+TEST_F(LostRows, OfUploadsAreReportedByTheirKind) {
+  const std::string report =
+      report_of_gap(keys.upload(kIncarnation, "a", 1), keys.upload(kIncarnation, "c", 2));
+  EXPECT_TRUE(report.contains("incomplete uploads")) << report;
+  EXPECT_FALSE(report.contains("bucket b")) << report;
+}
+
 }  // namespace
 }  // namespace drumlin::salvage

@@ -31,6 +31,11 @@ void print_json(const node::Salvaged& salvaged) {
           {"before", range.before},
           {"missing", range.missing ? boost::json::value(*range.missing) : nullptr}});
     }
+    boost::json::array versions;
+    for (const salvage::LostVersions& range : lost.versions) {
+      versions.push_back(boost::json::object{
+          {"bucket", range.bucket}, {"first", range.first}, {"last", range.last}});
+    }
     shards.push_back(boost::json::object{
         {"shard", report.shard},
         {"applied", report.applied.value()},
@@ -39,6 +44,7 @@ void print_json(const node::Salvaged& salvaged) {
         {"objects", report.objects},
         {"lost_objects", boost::json::array(lost.objects.begin(), lost.objects.end())},
         {"lost_ranges", std::move(ranges)},
+        {"lost_versions", std::move(versions)},
         {"lost_entries", lost.entries},
         {"notes", boost::json::array(lost.notes.begin(), lost.notes.end())}});
   }
