@@ -94,6 +94,8 @@ Result<std::optional<NewVersion>> restored_as(Context& c, const Operation& op) {
   as.rank = version.rank;
   as.marked = op.modified;
   as.skipped_at = version.skipped_at;
+  // Otherwise a lifecycle rule would at once delete the version for which the backup is restored.
+  as.ages_from_now = c.state.level >= kRestoredAges;
   // An import into the bucket may have used the source's id meanwhile.
   if (version.null || version.source_id.empty()) return std::optional(as);
   DRUMLIN_ASSIGN(const auto taken,

@@ -53,7 +53,7 @@ WallTime whole_seconds(WallTime time) {
 // successor's date is when the source replaced it, unless the dates are out of order.
 bool is_backdated(const NewVersion& as, std::optional<WallTime> date, const Found& before) {
   if (!date) return false;
-  return !as.source_date || (before && *date < before->modified);
+  return as.ages_from_now || !as.source_date || (before && *date < before->modified);
 }
 
 }  // namespace

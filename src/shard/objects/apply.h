@@ -44,6 +44,7 @@ struct NewVersion {
   std::string source_id = {};           // these two: as in ObjectRecord
   bool source_date = false;
   std::vector<std::string> skipped_at = {};  // as in RestoredVersion
+  bool ages_from_now = false;  // the version before it counts as replaced now, whatever the dates
 
   // As ObjectRecord::id.
   uint64_t id() const {

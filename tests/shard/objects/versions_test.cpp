@@ -60,6 +60,22 @@ TEST_F(VersionsTest, AListThatIsCutShortFailsIfThePresentObjectCannotBeRead) {
   EXPECT_FALSE(cut_short().ok());
 }
 
+TEST_F(VersionsTest, ImportedVersionsCountAsReplacedWhenTheyAreRestored) {
+  set(Versioning::kEnabled);
+  const WallTime now = at(0) + 1000h;
+  uint64_t rank = 0;
+  for (const auto kind : {Operation::Kind::kPut, Operation::Kind::kPut, Operation::Kind::kDelete}) {
+    Operation op{kind, "b", kIncarnation, epoch, "k", {}, {}, {}};
+    op.restored = RestoredVersion{++rank, false, {}, /*source_date=*/true};
+    op.modified = at(0) + static_cast<int>(rank) * 1h;
+    r.run(Batch{{op}, false, {}}, {}, now);
+  }
+  const ListPartitionReply page = list(100);
+  ASSERT_EQ(page.items.size(), 3u);
+  EXPECT_EQ(page.items[1].replaced, now) << "by a delete marker";
+  EXPECT_EQ(page.items[2].replaced, now) << "by an object";
+}
+
 TEST_F(VersionsTest, AListAfterAKeyHasNoneOfItsVersions) {
   set(Versioning::kEnabled);
   for (const char* key : {"a", "a", "a", "a\1", "a\1"})
