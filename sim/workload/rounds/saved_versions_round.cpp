@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <boost/json/parse.hpp>
+#include <chrono>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -9,11 +11,25 @@
 #include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
+namespace {
+
+// The sources' dates are of 1980, and no clock is wrong by years. So only a version that counts
+// from such a date, and not from its restore, can be this old.
+void check_ages_of_restored(RoundClient& client, const std::string& bucket) {
+  const auto preview =
+      client.ask({"GET", fmt::format("/v1/lifecycle/preview?bucket={}&noncurrent_days={}", bucket,
+                                     std::chrono::years(5) / kSimulatedDay)});
+  if (!preview || preview->status != 200) return;
+  if (boost::json::parse(preview->body).at("versions").to_number<uint64_t>() > 0)
+    client.violation(fmt::format("versions of {} have aged before their restore", bucket));
+}
+
+}  // namespace
 
 SavedVersionsRound::SavedVersionsRound(const Plan& plan, uint32_t number, Rng& rng)
     : round_(number, rng),
       backup_(round_.bucket(), plan.shards, rng),
-      dates_by_commit_(plan.old_nodes == 0) {}
+      has_newest_level_(plan.old_nodes == 0) {}
 
 bool SavedVersionsRound::step(RoundClient& client) {
   if (!states_.empty()) states_.back().until = client.true_time();
@@ -42,7 +58,7 @@ void SavedVersionsRound::restore(RoundClient& client) {
   const auto next = std::next(chosen);
   size_t state = state_of_cut_.at(chosen->first);
   std::optional<WallTime> at;
-  if (next != cuts.end() && next->second.continues && dates_by_commit_) {
+  if (next != cuts.end() && next->second.continues && has_newest_level_) {
     const Duration error = clock_error(client.cluster);
     for (size_t i = state + 1; i < state_of_cut_.at(next->first); ++i) {
       const WallTime moment = states_[i].from + error;
@@ -59,6 +75,7 @@ void SavedVersionsRound::restore(RoundClient& client) {
   if (at) client.reached("sim.moment_of_versions_restored");
   if (!at) client.reached("sim.cut_of_versions_restored");
   VersionsRound(copy, states_[state].keys).compare_each_version(client);
+  if (has_newest_level_) check_ages_of_restored(client, copy);
 }
 
 // Later calls of the end phase may meet a cluster that takes no backups, such as a standby.

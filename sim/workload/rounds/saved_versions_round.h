@@ -1,5 +1,6 @@
 // SavedVersionsRound: a VersionsRound whose bucket is backed up between its steps. A restored cut
-// or moment must equal the model of that time, except that it is private (docs/BACKUP.md).
+// or moment must equal the model of that time, except that it is private, and that its noncurrent
+// versions age from the restore (docs/BACKUP.md).
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,9 @@ class SavedVersionsRound final : public Round {
 
   VersionsRound round_;
   RoundBackup backup_;
-  const bool dates_by_commit_;  // below feature level 17 a moment can lack a transaction
+  // Below feature level 17 a moment can lack a transaction, and below 32 imported versions keep
+  // their age.
+  const bool has_newest_level_;
   std::vector<State> states_;
   std::map<uint64_t, size_t> state_of_cut_;
   uint32_t copies_ = 0;
