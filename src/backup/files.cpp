@@ -25,16 +25,6 @@ Result<std::string> read_needed(Medium& medium, const std::string& name, uint64_
   return bytes;
 }
 
-// Asks for the next manifest too, so that one lost file does not pass for the end of the backup.
-Result<bool> reaches(Medium& medium, uint64_t number) {
-  for (const uint64_t each : {number, number + 1}) {
-    const auto first = medium.read(manifest_file(each), 0, 1);
-    if (first.ok() || first.is(Code::kCorrupt)) return true;
-    if (!first.is(Code::kNotFound)) return first.status();
-  }
-  return false;
-}
-
 Result<uint64_t> find_last_cut(Medium& medium, uint64_t there) {
   for (uint64_t step = 1; step > 0;) {
     DRUMLIN_ASSIGN(const bool found, reaches(medium, there + step));
@@ -42,6 +32,31 @@ Result<uint64_t> find_last_cut(Medium& medium, uint64_t there) {
     step = found ? 2 * step : step / 2;
   }
   return there;
+}
+
+Result<std::set<uint64_t>> list_manifests(Medium& medium) {
+  DRUMLIN_ASSIGN(const auto files, list_files(medium, FileName::Kind::kCut));
+  std::set<uint64_t> out;
+  for (const StoredFile& file : files) {
+    if (!file.temporary) out.insert(file.name.number);
+  }
+  return out;
+}
+
+// find_last_cut() takes several missing manifests in a row for the end of the backup.
+Status look_beyond_gaps(Medium& medium, Cuts& cuts) {
+  DRUMLIN_ASSIGN(const auto listed, list_manifests(medium));
+  if (!listed.empty()) cuts.last = std::max(cuts.last, *listed.rbegin());
+  for (uint64_t number = cuts.last; number > (cuts.base ? cuts.first : 0); --number) {
+    if (listed.contains(number)) continue;
+    // A listing may lack a file that was created meanwhile.
+    const Status read = read_needed(medium, manifest_file(number), 0, 1).status();
+    if (read.ok()) continue;
+    if (!read.is(Code::kCorrupt)) return read;
+    cuts.missing = number;
+    break;
+  }
+  return {};
 }
 
 Result<std::string> read_checksummed(Medium& medium, const std::string& name) {
@@ -176,14 +191,25 @@ Result<std::optional<FileName>> newest_base(Medium& medium) {
   return out;
 }
 
+Result<bool> reaches(Medium& medium, uint64_t number) {
+  for (const uint64_t each : {number, number + 1}) {
+    const auto first = medium.read(manifest_file(each), 0, 1);
+    if (first.ok() || first.is(Code::kCorrupt)) return true;
+    if (!first.is(Code::kNotFound)) return first.status();
+  }
+  return false;
+}
+
 Result<Cuts> read_cuts(Medium& medium) {
   Cuts out;
   DRUMLIN_ASSIGN(out.base, newest_base(medium));
   for (;;) {
     out.first = out.base ? out.base->first_cut : 1;
     DRUMLIN_ASSIGN(out.last, find_last_cut(medium, out.base ? out.first : 0));
+    out.missing = 0;
     // A pruned backup that has lost its base must not pass for an empty one.
-    const Status complete = out.last == 0 ? check_no_cut_is_missing(medium, 1) : Status();
+    const Status complete =
+        out.last == 0 ? check_no_cut_is_missing(medium, 1) : look_beyond_gaps(medium, out);
     // If a prune has ended meanwhile, it may have deleted the manifests that were probed.
     DRUMLIN_ASSIGN(const auto base, newest_base(medium));
     if (std::exchange(out.base, base) != base) continue;
@@ -198,11 +224,7 @@ Result<Cuts> read_cuts(Medium& medium) {
 }
 
 Status check_no_cut_is_missing(Medium& medium, uint64_t first) {
-  DRUMLIN_ASSIGN(const auto files, list_files(medium, FileName::Kind::kCut));
-  std::set<uint64_t> numbers;
-  for (const StoredFile& file : files) {
-    if (!file.temporary) numbers.insert(file.name.number);
-  }
+  DRUMLIN_ASSIGN(const auto numbers, list_manifests(medium));
   for (uint64_t number = first; !numbers.empty() && number < *numbers.rbegin(); ++number) {
     // A listing may lack a file that was created meanwhile.
     if (!numbers.contains(number))
@@ -215,8 +237,12 @@ Result<uint64_t> last_cut_until(Medium& medium, const Cuts& cuts, WallTime time)
   uint64_t low = cuts.first;
   for (uint64_t high = cuts.last; low < high;) {
     const uint64_t middle = (low + high + 1) / 2;
-    DRUMLIN_ASSIGN(const Manifest manifest, read_manifest(medium, middle));
-    manifest.time <= time ? low = middle : high = middle - 1;
+    uint64_t number = middle;
+    auto manifest = read_manifest(medium, number);
+    while (manifest.is(Code::kCorrupt) && number < high)
+      manifest = read_manifest(medium, ++number);
+    if (!manifest.is(Code::kCorrupt)) DRUMLIN_TRY(manifest.status());
+    manifest.ok()&& manifest->time <= time ? low = number : high = middle - 1;
   }
   return low;
 }
@@ -340,8 +366,7 @@ Status visit_cuts(Medium& medium, bool verify_each,
     }
     if (!verify_each) return {};
     // The next run needs the latest manifest, even if a base replaces it for restores.
-    DRUMLIN_TRY(read_manifest(medium, cuts.last).status());
-    return check_no_cut_is_missing(medium, cuts.last);
+    return read_manifest(medium, cuts.last).status();
   };
   for (;;) {
     Status visited = visit_rest();

@@ -135,6 +135,7 @@ struct Cuts {
   uint64_t first = 1;
   uint64_t last = 0;
   std::optional<FileName> base = {};  // that replaces `first`, if the backup was pruned
+  uint64_t missing = 0;  // the last cut whose manifest is missing and not replaced; 0: none
 };
 
 struct StoredFile {
@@ -168,13 +169,15 @@ Status damaged_file(const std::string& name, std::string_view how);
 // All of these yield. kCorrupt: a file is damaged or missing.
 Result<std::vector<StoredFile>> list_files(Medium& medium, FileName::Kind kind);
 Result<std::optional<FileName>> newest_base(Medium& medium);
+// These two list all manifests.
 Result<Cuts> read_cuts(Medium& medium);
-// Unlike read_cuts() it lists all manifests, and so finds gaps of any length.
 Status check_no_cut_is_missing(Medium& medium, uint64_t first);
-// The last cut up to that time, or else the first. REQUIRES: there is a cut.
+// The last cut up to that time whose manifest is intact, or else the first. REQUIRES: there is a cut.
 Result<uint64_t> last_cut_until(Medium& medium, const Cuts& cuts, WallTime time);
 // The manifest to restore from: for the first cut of a pruned backup, that of the base.
 Result<Manifest> read_cut(Medium& medium, const Cuts& cuts, uint64_t number);
+// Whether that manifest exists, or the next: one lost file must not pass for the end of the backup.
+Result<bool> reaches(Medium& medium, uint64_t number);
 Result<Manifest> read_manifest(Medium& medium, uint64_t number);
 Status write_manifest(Medium& medium, const Manifest& manifest);
 Result<Base> read_base(Medium& medium, const FileName& name);

@@ -438,12 +438,6 @@ class Restorer {
 Result<Restored> restore_beside_prunes(Node& node, Medium& files, const std::string& backup,
                                        RestoreOptions options) {
   DRUMLIN_ASSIGN(Cuts cuts, read_cuts(files));
-  // read_cuts() takes several missing manifests in a row for the end of the backup. That does no
-  // harm with a time, which is refused beyond that end.
-  DRUMLIN_ASSIGN(const auto manifests, list_files(files, FileName::Kind::kCut));
-  for (const StoredFile& manifest : manifests) {
-    if (!manifest.temporary && !options.at) cuts.last = std::max(cuts.last, manifest.name.number);
-  }
   if (options.cut == 0) options.cut = cuts.last;
   for (;;) {
     auto restored = Restorer(node, files, cuts, options).run(backup);

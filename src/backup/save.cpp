@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <tuple>
 #include "backup/header.h"
@@ -26,11 +27,46 @@ PackWriter new_run(Runtime& runtime, Medium& medium, uint64_t cut, size_t pack_b
   return {medium, run, FileName{FileName::Kind::kRunMarker, cut, run}.text(), pack_bytes};
 }
 
-// Empty if there is no cut. It does not read the base, which a prune may replace at any time.
-Result<Manifest> latest_manifest(Medium& medium) {
+// A bucket whose last scan lies before a missing manifest cannot be restored from any later cut,
+// until it is scanned again.
+Result<Manifest> without_broken_buckets(Medium& medium, Manifest latest, uint64_t missing,
+                                        const Report& report) {
+  std::set<std::string> broken;
+  for (const SavedBucket& bucket : latest.buckets)
+    broken.insert(bucket.record.name);
+  for (uint64_t number = latest.number; number > missing && !broken.empty(); --number) {
+    const auto cut = read_manifest(medium, number);
+    if (cut.is(Code::kCorrupt)) break;
+    DRUMLIN_TRY(cut.status());
+    for (const SavedBucket& bucket : cut->buckets) {
+      if (bucket.full) broken.erase(bucket.record.name);
+    }
+  }
+  if (!broken.empty() && report) {
+    report(
+        fmt::format("the manifest of cut {} is missing, so the cuts up to {} cannot be restored "
+                    "completely: the "
+                    "buckets that depend on it are copied completely again",
+                    missing, latest.number));
+  }
+  std::erase_if(latest.buckets,
+                [&](const SavedBucket& bucket) { return broken.contains(bucket.record.name); });
+  return latest;
+}
+
+// What the next cut can build on; empty if there is no cut. It does not read the base, which a
+// prune may replace at any time.
+Result<Manifest> latest_manifest(Medium& medium, const SaveOptions& options) {
+  if (options.previous_cut != 0) {
+    DRUMLIN_ASSIGN(const bool is_followed, reaches(medium, options.previous_cut + 1));
+    auto previous = read_manifest(medium, options.previous_cut);
+    if (previous.ok() && !is_followed) return previous;
+  }
   DRUMLIN_ASSIGN(Cuts cuts, read_cuts(medium));
   while (cuts.last > 0) {
     auto manifest = read_manifest(medium, cuts.last);
+    if (manifest.ok() && cuts.missing != 0)
+      return without_broken_buckets(medium, std::move(*manifest), cuts.missing, options.report);
     if (!manifest.is(Code::kCorrupt)) return manifest;
     // Another process may have added a cut, after which a prune has removed this one.
     const uint64_t tried = cuts.last;
@@ -544,7 +580,7 @@ Result<Manifest> save(Node& node, Medium& medium, const SaveOptions& options) {
   DRUMLIN_ASSIGN(const OpenBackup backup,
                  OpenBackup::open_or_create(node.runtime(), medium, options.key));
   Medium& files = backup.files();
-  DRUMLIN_ASSIGN(Manifest before, latest_manifest(files));
+  DRUMLIN_ASSIGN(Manifest before, latest_manifest(files, options));
   SaveOptions checked = options;
   if (options.place) {
     DRUMLIN_ASSIGN(const bool inside, is_in_cluster(node, medium, *options.place));

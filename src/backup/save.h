@@ -24,10 +24,14 @@ struct SaveOptions {
   size_t pack_bytes = kPackBytes;
   // If that server is the cluster itself, the backup's own files are left out.
   std::optional<BucketPlace> place = {};
+  // The cut that this process has just saved. Unless another has followed it, the run does not list
+  // all manifests, and so does not notice missing ones.
+  uint64_t previous_cut = 0;
 };
 
-// Copies a bucket completely the first time, and afterwards its changes. If it fails or is
-// interrupted, the backup stays as it was. Returns the manifest of the new cut.
+// Copies a bucket completely the first time, and again if a manifest since then is missing.
+// Otherwise it copies the changes. If it fails or is interrupted, the backup stays as it was.
+// Returns the manifest of the new cut.
 //
 // A version whose bytes the cluster has lost is saved without them, and reported. Each later run
 // tries it again while it exists. Bytes that are only out of reach fail the run.

@@ -296,6 +296,19 @@ TEST_F(Prunes, ChangeNothingIfAFileIsMissingOrTheDiskIsFull) {
   });
 }
 
+TEST_F(Prunes, RemoveTheCutsThatARunHasFoundBroken) {
+  world.run([&] {
+    add_cuts(6);
+    files.all.erase("cuts/00000004");
+    files.all.erase("cuts/00000005");
+    add_cuts(2);
+    EXPECT_TRUE(restore_cut(files, 7).ok());
+    ASSERT_TRUE(keep(1, files, 1s).ok());
+    EXPECT_EQ(cuts().first, 7u);
+    expect_all_cuts_restore();
+  });
+}
+
 TEST_F(Prunes, ALostBaseIsNoEmptyBackup) {
   world.run([&] {
     add_cuts(5);

@@ -25,6 +25,8 @@ namespace drumlin::cli {
 namespace {
 
 constexpr Duration kBackupRetryTime = 120s;
+// With --every. A backup may have a million manifests, which are too many to list for each cut.
+constexpr uint64_t kCutsPerListing = 60;
 
 // `lost`: the versions that the command has named as missing.
 int backup_exit_code(int code, uint64_t lost) {
@@ -153,6 +155,7 @@ Status save_cuts(backup::Node& node, backup::Medium& medium, const std::string& 
     bytes = 0;
     if (cut.ok()) lost = cut->lost;
     if (command.every_seconds == 0) return {};
+    options.previous_cut = cut.ok() && cut->number % kCutsPerListing != 0 ? cut->number : 0;
     options.only.clear();  // the manifest has them now, and a bucket may be deleted
     DRUMLIN_TRY(node.runtime().sleep_until(next));
   }

@@ -320,6 +320,10 @@ class Backups(WithApi):
         only = ("--bucket", f"{self.name}={self.name}-copy")
         self.assertIn("cuts/00000004 of the backup is missing", self.drumlin("restore", *only, code=1))
         self.drumlin("restore", *only, "--cut", "1")
+        self.assertRegex(self.drumlin("backup"), "cut 6 .* 1 copied in full")
+        self.assertRegex(self.drumlin("backup"), "cut 7 .* 0 copied in full")
+        self.drumlin("restore", "--bucket", f"{self.name}={self.name}-new")
+        self.assertEqual(content(self.world, self.name + "-new"), content(self.world, self.name))
 
     def test_groups_leave_room_for_a_backup(self) -> None:
         for number in range(65):
