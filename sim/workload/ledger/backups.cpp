@@ -1,6 +1,8 @@
 // LedgerWorkload: runs the product's backup and restore against the ledger.
 #include <fmt/format.h>
+#include <algorithm>
 #include <boost/json/parse.hpp>
+#include <ranges>
 #include "backup/header.h"
 #include "backup/replay.h"
 #include "backup/restore.h"
@@ -135,8 +137,20 @@ void LedgerWorkload::restore(Client& client) {
                     options.at ? "a moment after " : "", cut + 1, fmt::join(steps, " ")));
   }
   if (options.at) check_moment(steps, cut, *options.at);
+  if (cuts_.size() % 4 == 2) save_without_a_manifest(client);
   while (!backup::withdraw(node, backup::read_name(medium).value()).ok())
     (void)client.api.runtime.sleep_for(200ms);
+}
+
+// The last cut but one is lost, so the new cut can be restored only with a scan after that one.
+void LedgerWorkload::save_without_a_manifest(Client& client) {
+  const size_t lost = cuts_.size() - 1;
+  auto file = files_.extract(backup::FileName{backup::FileName::Kind::kCut, lost}.text());
+  while (!save(client))
+    (void)client.api.runtime.sleep_for(200ms);
+  files_.insert(std::move(file));
+  if (std::ranges::all_of(cuts_ | std::views::drop(lost), &SavedCut::continues))
+    verdict_.safety("backup", fmt::format("a new cut builds on cut {}, which is missing", lost));
 }
 
 void LedgerWorkload::check_moment(const std::set<size_t>& steps, size_t cut, WallTime at) {

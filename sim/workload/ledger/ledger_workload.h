@@ -85,6 +85,7 @@ class LedgerWorkload final : public Workload {
   void check_cut(const backup::Manifest& manifest, size_t answered_before);
   void restore(Client& client);
   Result<Ledger::Content> read_restored(Client& client);
+  void save_without_a_manifest(Client& client);
   void check_moment(const std::set<size_t>& steps, size_t cut, WallTime at);
 
   World& world_;
