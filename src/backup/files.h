@@ -103,7 +103,7 @@ struct SavedBucket {
 };
 struct Manifest {
   uint64_t number = 0;
-  WallTime time{};
+  WallTime time{};                // the latest date of this cut and all before it
   std::vector<std::string> only;  // the buckets that the backup is limited to; empty: all
   shard::GetUsersReply users;
   std::vector<SavedBucket> buckets;  // ascending by name
@@ -112,13 +112,17 @@ struct Manifest {
   // Versions without their bytes: those at the cut, and those that came and went since the last.
   uint64_t lost = 0;
   std::optional<WallTime> earliest = {};  // as in Cut
+  // The cut's date, if `time` is that of an earlier cut. Releases up to 0.2.0 do not record it.
+  std::optional<WallTime> own_date = {};
 
+  WallTime date() const { return own_date.value_or(time); }
   const SavedBucket* find(std::string_view bucket) const;  // null: none
   std::set<uint64_t> runs() const;                         // whose packs have its pages
   void fields(auto& a) {
     a(number, time, only, users, buckets, records, bytes);
     a.added(1, lost);
     a.added(2, earliest);
+    a.added(3, own_date);
   }
 };
 
@@ -172,7 +176,8 @@ Result<std::optional<FileName>> newest_base(Medium& medium);
 // These two list all manifests.
 Result<Cuts> read_cuts(Medium& medium);
 Status check_no_cut_is_missing(Medium& medium, uint64_t first);
-// The last cut up to that time whose manifest is intact, or else the first. REQUIRES: there is a cut.
+// The last cut up to that Manifest::time whose manifest is intact, or else the first.
+// REQUIRES: there is a cut.
 Result<uint64_t> last_cut_until(Medium& medium, const Cuts& cuts, WallTime time);
 // The manifest to restore from: for the first cut of a pruned backup, that of the base.
 Result<Manifest> read_cut(Medium& medium, const Cuts& cuts, uint64_t number);

@@ -5,6 +5,7 @@
 #include "backup/base_builder.h"
 #include "backup/header.h"
 #include "backup/hold.h"
+#include "backup/time/dates.h"
 #include "base/text/text.h"
 
 namespace drumlin::backup {
@@ -65,16 +66,24 @@ class Pruner {
     if (options_.keep_within) {
       // Neither a backup that has stopped nor a clock that is ahead may shorten the period. This
       // process and the nodes may share one clock, but only they know that it has jumped.
-      const WallTime end =
-          std::min({latest.time, latest.earliest.value_or(latest.time), runtime_.clock().wall()});
-      const WallTime from = end - *options_.keep_within;
-      DRUMLIN_ASSIGN(const uint64_t by_age, last_cut_until(files_, cuts_, from));
+      const WallTime end = std::min(
+          {latest.date(), latest.earliest.value_or(latest.date()), runtime_.clock().wall()});
+      DRUMLIN_ASSIGN(const uint64_t by_age, first_cut_for(end - *options_.keep_within, latest));
       out_.first = std::min(out_.first, by_age);
     }
     out_.removed_cuts = out_.first - cuts_.first;
     DRUMLIN_ASSIGN(const Manifest first, read_cut(files_, cuts_, out_.first));
-    out_.first_time = first.time;
+    out_.first_time = first.date();
     return check_no_cut_is_missing(files_, out_.first);
+  }
+
+  // A cut that is dated a year ahead must not keep all later ones for that year.
+  Result<uint64_t> first_cut_for(WallTime from, const Manifest& latest) {
+    if (latest.date() < latest.time) {
+      auto found = cut_before(files_, cuts_, from, runtime_.clock().wall(), {});
+      if (!found.is(Code::kInvalidArgument)) return found;
+    }
+    return last_cut_until(files_, cuts_, from);
   }
 
   Status check_no_restore() {

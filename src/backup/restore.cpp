@@ -6,8 +6,8 @@
 #include "backup/partition_writer.h"
 #include "backup/range_replay.h"
 #include "backup/replay.h"
+#include "backup/time/dates.h"
 #include "base/search.h"
-#include "base/text/utc.h"
 #include "observe/log.h"
 #include "runtime/fan_out.h"
 #include "shard/buckets/namespaces.h"
@@ -46,20 +46,6 @@ struct BucketPlan {
   const SavedBucket* next = nullptr;  // with changes that may belong to the moment
   SettingsSeen seen = {};
 };
-
-// The last cut up to that time.
-Result<uint64_t> cut_before(Medium& medium, const Cuts& cuts, WallTime at) {
-  DRUMLIN_ASSIGN(const Manifest first, read_cut(medium, cuts, cuts.first));
-  DRUMLIN_ASSIGN(const Manifest last, read_cut(medium, cuts, cuts.last));
-  // Times are shown in whole milliseconds.
-  if (at < first.time || at >= last.time + 1ms) {
-    return Status(Code::kInvalidArgument,
-                  fmt::format("the backup covers {} to {}, not {}: choose a time between them, or "
-                              "a cut by its number",
-                              rfc3339(first.time), rfc3339(last.time), rfc3339(at)));
-  }
-  return last_cut_until(medium, cuts, at);
-}
 
 // The cluster's user with the saved owner's name; otherwise root.
 uint64_t owner_among(const shard::GetUsersReply& now, const shard::GetUsersReply& saved,
@@ -135,7 +121,8 @@ class Restorer {
       return {Code::kInvalidArgument, "the backup has no cut: its first run has not ended"};
     out_.cut = options_.cut;
     if (options_.at) {
-      DRUMLIN_ASSIGN(out_.cut, cut_before(medium_, cuts_, *options_.at));
+      DRUMLIN_ASSIGN(out_.cut, cut_before(medium_, cuts_, *options_.at,
+                                          node_.runtime().clock().wall(), options_.report));
     }
     if (out_.cut < cuts_.first || out_.cut > cuts_.last) {
       return {Code::kInvalidArgument,
@@ -143,8 +130,8 @@ class Restorer {
                           out_.cut < cuts_.first ? ": earlier ones were pruned" : "")};
     }
     DRUMLIN_ASSIGN(cut_, read_cut(medium_, cuts_, out_.cut));
-    out_.time = options_.at.value_or(cut_.time);
-    if (out_.time > cut_.time && out_.cut < cuts_.last) {
+    out_.time = options_.at.value_or(cut_.date());
+    if (out_.time > cut_.date() && out_.cut < cuts_.last) {
       DRUMLIN_ASSIGN(next_, read_manifest(medium_, out_.cut + 1));
     }
     name_ = fmt::format("{} {} {}", backup, out_.cut, unix_nanos(out_.time));
@@ -247,10 +234,12 @@ class Restorer {
       }
     }
     for (bool grown = true; std::exchange(grown, false);) {
+      may_lack_changes_ = false;
       for (BucketPlan& plan : plans_) {
         if (plan.next != nullptr) DRUMLIN_TRY(extend_moment(plan, grown));
       }
     }
+    if (may_lack_changes_) return wrong_clocks_around(out_.time);
     for (BucketPlan& plan : plans_) {
       if (plan.next != nullptr) configure_for_moment(plan);
     }
@@ -282,13 +271,21 @@ class Restorer {
     record.configuration.emplace_back(shard::kVersioningItem, name);
   }
 
+  // A change that is dated well after the cut that has it was made while the clocks were ahead. It
+  // is known to be later than the moment only if it follows a change that is.
   Status extend_moment(BucketPlan& plan, bool& grown) {
+    const WallTime latest_true = next_->date() + 2 * kToleratedDisorder;
     for (const SavedPartition& partition : plan.next->partitions) {
+      bool is_past = false;
       for (const Extent& extent : partition.pages) {
         DRUMLIN_ASSIGN(const Page page, read_page(medium_, extent));
         for (const SavedVersion& change : page.versions) {
           if (moment_.extend(plan.source, change.version)) grown = true;
-          if (moment_.includes(plan.source, change.version)) plan.seen.add(change.version);
+          if (moment_.includes(plan.source, change.version)) {
+            plan.seen.add(change.version);
+          } else if (!std::exchange(is_past, true) && change.version.time > latest_true) {
+            may_lack_changes_ = true;
+          }
         }
       }
     }
@@ -431,6 +428,7 @@ class Restorer {
   Manifest cut_;
   std::optional<Manifest> next_;
   PointInTime moment_;
+  bool may_lack_changes_ = false;  // see extend_moment()
   std::vector<BucketPlan> plans_;
   Restored out_;
 };

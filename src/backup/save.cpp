@@ -8,6 +8,7 @@
 #include <tuple>
 #include "backup/header.h"
 #include "backup/replay.h"
+#include "backup/time/dates.h"
 #include "base/hash/digest.h"
 #include "base/search.h"
 #include "runtime/fan_out.h"
@@ -143,7 +144,8 @@ class Saver {
         name_(std::move(name)),
         packs_(new_run(node.runtime(), medium, before.number + 1, options.pack_bytes)) {
     manifest_.number = before.number + 1;
-    manifest_.time = before.time;
+    time_before_ = before.time;
+    date_before_ = before.date();
     chosen_before_ = before.only;
     manifest_.only = options.only.empty() ? before.only : options.only;
     for (SavedBucket& bucket : before.buckets) {
@@ -529,7 +531,7 @@ class Saver {
   }
 
   Result<Manifest> finish() {
-    manifest_.time = std::max(manifest_.time, cut_.time);  // restores search the cuts by time
+    set_date(manifest_, time_before_, date_before_, cut_.time);
     manifest_.earliest = cut_.earliest;
     manifest_.users = cut_.users;
     for (const shard::BucketRecord& record : cut_.buckets) {
@@ -563,6 +565,8 @@ class Saver {
   const std::string name_;
   PackWriter packs_;
   Manifest manifest_;
+  WallTime time_before_{};
+  WallTime date_before_{};
   std::vector<std::string> chosen_before_;
   Cut cut_;
   std::map<std::string, SavedBucket> buckets_;

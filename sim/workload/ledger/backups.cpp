@@ -10,6 +10,7 @@
 #include "sim/workload/backup_node.h"
 #include "sim/workload/ledger/ledger_workload.h"
 #include "sim/workload/ledger/memory_medium.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -93,7 +94,7 @@ void LedgerWorkload::check_cut(const backup::Manifest& manifest, size_t answered
   }
   if (sizes != Ledger::sizes_of(ledger_.content(steps)))
     verdict_.safety("backup", what + ", but not what these have written");
-  cuts_.push_back({manifest.time, steps.size(), continues});
+  cuts_.push_back({manifest.date(), steps.size(), continues});
 }
 
 void LedgerWorkload::restore(Client& client) {
@@ -110,9 +111,13 @@ void LedgerWorkload::restore(Client& client) {
     const size_t step = rng.between(cuts_[cut].steps, cuts_[cut + 1].steps - 1);
     WallTime at = ledger_.steps[step].answered - rng.duration_between(0ms, 3ms);
     // Any other moment mostly falls into an outage, during which a transaction is unfinished.
-    const Duration between = std::max<Duration>(cuts_[cut + 1].time - cuts_[cut].time, 0ms);
-    if (rng.chance(1, 2)) at = cuts_[cut].time + rng.duration_between(0ms, between);
-    if (at > cuts_[cut].time && at < cuts_[cut + 1].time) options.at = at;
+    const Duration between = std::max<Duration>(cuts_[cut + 1].date - cuts_[cut].date, 0ms);
+    if (rng.chance(1, 2)) at = cuts_[cut].date + rng.duration_between(0ms, between);
+    // Otherwise two other cuts may enclose the moment, after a jump of the clocks.
+    const bool are_neighbours = std::ranges::none_of(cuts_, [&](const SavedCut& other) {
+      return other.date > cuts_[cut].date && other.date < cuts_[cut + 1].date;
+    });
+    if (are_neighbours && at > cuts_[cut].date && at < cuts_[cut + 1].date) options.at = at;
   }
   backup::Node node = backup_node(client.api.runtime, client.api.rng, cluster_, stopped_);
   uint64_t reads = rng.between(1, 40);
@@ -125,7 +130,11 @@ void LedgerWorkload::restore(Client& client) {
     if (!is_passing(content.status()))
       return verdict_.safety("backup", content.status().to_string());
     (void)client.api.runtime.sleep_for(100ms);
-    const auto restored = backup::restore(node, medium, options);
+    auto restored = backup::restore(node, medium, options);
+    if (options.at && restored.is(Code::kInvalidArgument) && time_may_be_in_doubt(cluster_)) {
+      options.at.reset();  // a moment is refused before anything is written
+      restored = backup::restore(node, medium, options);
+    }
     content = restored.ok() ? read_restored(client) : restored.status();
   }
   verdict_.evaluated("backup");

@@ -121,7 +121,7 @@ class LedgerWorkload final : public Workload {
 
   std::map<std::string, std::string> files_;  // of the backup
   struct SavedCut {
-    WallTime time{};
+    WallTime date{};
     size_t steps = 0;
     bool continues = false;  // it has the changes since the cut before
   };

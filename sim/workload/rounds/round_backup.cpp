@@ -11,6 +11,7 @@
 #include "backup/restore.h"
 #include "backup/save.h"
 #include "sim/workload/ledger/memory_medium.h"
+#include "sim/workload/tolerances.h"
 
 namespace drumlin::sim {
 namespace {
@@ -111,7 +112,7 @@ void RoundBackup::prune(RoundClient& client, backup::Medium& medium) {
   if (rng.chance(1, 3)) options.keep_within = rng.duration_between(1s, 10s);
   const auto [last, latest] = *cuts_.rbegin();
   for (const auto& [number, cut] : cuts_) {
-    const bool is_old = !options.keep_within || cut.time <= latest.time - *options.keep_within;
+    const bool is_old = !options.keep_within || cut.date <= latest.date - *options.keep_within;
     if (is_old && !options.dry_run && number + options.keep_last <= last + 1)
       must_keep_ = std::max(must_keep_, number);
   }
@@ -130,7 +131,7 @@ void RoundBackup::read_cuts(RoundClient& client) {
   std::map<uint64_t, Cut> found;
   const auto add = [&](const backup::Manifest& cut) {
     const backup::SavedBucket* const saved = cut.find(bucket_);
-    found[cut.number] = {cut.time, saved != nullptr && !saved->full};
+    found[cut.number] = {cut.date(), saved != nullptr && !saved->full};
   };
   const auto opened = backup::OpenBackup::open(client.runtime, medium, key_);
   const Status read = opened.ok() ? backup::visit_cuts(opened->files(), /*verify_each=*/true, add)
@@ -161,6 +162,7 @@ bool RoundBackup::restore(RoundClient& client, const std::string& copy, uint64_t
     if (done.ok()) return true;
     // A prune may have come before the restore had written its hold.
     if (!cuts_.contains(cut)) return false;
+    if (at && done.is(Code::kInvalidArgument) && time_may_be_in_doubt(client.cluster)) return false;
     require_no_lasting_failure(client, "a restore", done);
   }
   return false;

@@ -18,7 +18,7 @@ namespace drumlin::sim {
 class RoundBackup {
  public:
   struct Cut {
-    WallTime time{};
+    WallTime date{};
     bool continues = false;  // it has the changes since the cut before
   };
 
@@ -31,7 +31,7 @@ class RoundBackup {
   void save(RoundClient& client);
   void prune(RoundClient& client);
   // Restores the cut, or the moment `at` between it and the next, into the bucket `copy`. False:
-  // all attempts were interrupted, or the cut was pruned first.
+  // all attempts were interrupted, the cut was pruned first, or the clocks have jumped.
   bool restore(RoundClient& client, const std::string& copy, uint64_t cut,
                std::optional<WallTime> at);
 

@@ -62,8 +62,8 @@ void SavedVersionsRound::restore(RoundClient& client) {
     const Duration error = clock_error(client.cluster);
     for (size_t i = state + 1; i < state_of_cut_.at(next->first); ++i) {
       const WallTime moment = states_[i].from + error;
-      if (moment + error > states_[i].until || moment <= chosen->second.time ||
-          moment >= next->second.time || client.rng.chance(1, 4)) {
+      if (moment + error > states_[i].until || moment <= chosen->second.date ||
+          moment >= next->second.date || client.rng.chance(1, 4)) {
         continue;
       }
       state = i;

@@ -58,7 +58,7 @@ void print_cut(const backup::Manifest& cut) {
     if (bucket.full) ++full;
   }
   fmt::print("cut {}  {}  {}, {} copied in full  {} versions and changes  {}{}\n", cut.number,
-             rfc3339(cut.time), with_noun(buckets, "bucket"), full, cut.records,
+             rfc3339(cut.date()), with_noun(buckets, "bucket"), full, cut.records,
              format_bytes(cut.bytes),
              cut.lost == 0 ? "" : fmt::format("  LACKS {} versions", cut.lost));
   std::fflush(stdout);
