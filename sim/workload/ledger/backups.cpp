@@ -102,6 +102,9 @@ void LedgerWorkload::restore(Client& client) {
   while (!save(client))
     (void)client.api.runtime.sleep_for(200ms);
   size_t cut = rng.below(cuts_.size());
+  // After the dates have gone back, the search for a moment must pass cuts with later dates.
+  const auto goes_back = std::ranges::is_sorted_until(cuts_, {}, &SavedCut::date);
+  if (goes_back != cuts_.end()) cut = std::max(cut, static_cast<size_t>(goes_back - cuts_.begin()));
   backup::RestoreOptions options{
       cut + 1, {}, {{kLedger, "restored"}, {std::string("~") + kLedger, "~restored"}}};
   options.versions_at_once = 1 + cut;
@@ -134,6 +137,10 @@ void LedgerWorkload::restore(Client& client) {
     if (options.at && restored.is(Code::kInvalidArgument) && time_may_be_in_doubt(cluster_)) {
       options.at.reset();  // a moment is refused before anything is written
       restored = backup::restore(node, medium, options);
+    }
+    if (restored.ok() && cuts_[restored->cut - 1].date != cuts_[cut].date) {
+      return verdict_.safety("backup", fmt::format("a moment after cut {} is restored from cut {}",
+                                                   cut + 1, restored->cut));
     }
     content = restored.ok() ? read_restored(client) : restored.status();
   }
