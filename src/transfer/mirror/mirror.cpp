@@ -12,6 +12,7 @@
 #include "transfer/mirror/hints.h"
 #include "transfer/mirror/key_mirror.h"
 #include "transfer/mirror/not_copied.h"
+#include "transfer/mirror/same_server.h"
 #include "transfer/workers.h"
 
 namespace drumlin::transfer {
@@ -33,6 +34,11 @@ class Mirror : private MirrorContext {
     DRUMLIN_TRY(restore_settings(*this));  // also after a failure
     DRUMLIN_TRY(settled.status());
     DRUMLIN_TRY(finish_buckets());
+    if (sameness_ == Sameness::kUnknown && source.server() == target.server()) {
+      options.report(
+          "note: make sure that source and target are not the same server. The test for that needs "
+          "s3:PutObject in the target, and s3:ListBucketMultipartUploads in the source");
+    }
     std::vector<std::string> names;
     for (const auto& [name, bucket] : buckets_)
       names.push_back(name);
@@ -125,6 +131,15 @@ class Mirror : private MirrorContext {
                     known)};
   }
 
+  // Each bucket is tested before its first write, until one has shown that the servers differ.
+  Status check_target(const Selection& selection) {
+    if (sameness_ == Sameness::kDifferent || tested_buckets_.contains(selection.name)) return {};
+    DRUMLIN_ASSIGN(const Sameness found, check_different_servers(source, target, selection));
+    tested_buckets_.insert(selection.name);
+    if (found != Sameness::kNotInTarget) sameness_ = found;
+    return {};
+  }
+
   void report_difference(const std::string& name, const std::string& reason) {
     ++counts.pass.differences;
     if (differences_.size() < kListedDifferences) differences_.push_back(name + ": " + reason);
@@ -156,8 +171,10 @@ class Mirror : private MirrorContext {
     counts.pass = {};
     buckets_.clear();
     differences_.clear();
-    for (const Selection& selection : selections)
+    for (const Selection& selection : selections) {
+      DRUMLIN_TRY(check_target(selection));
       DRUMLIN_TRY(account(selection.name, "", pass_bucket(selection, depth)));
+    }
     if (following()) {
       counts.compared = MirrorCounts::Comparison{begun, counts.pass.differences + counts.pass.raced,
                                                  changes() - before, ++comparisons_};
@@ -260,6 +277,8 @@ class Mirror : private MirrorContext {
   Hints hints_;
   std::map<std::string, Bucket> buckets_;  // of the latest pass
   std::vector<std::string> deleted_buckets_;
+  std::set<std::string> tested_buckets_;
+  Sameness sameness_ = Sameness::kNotInTarget;
   std::set<std::string> reported_;
   std::vector<std::string> differences_;  // of the latest pass
   uint64_t comparisons_ = 0;

@@ -78,8 +78,8 @@ struct MirrorContext {
 std::string describe_lag(const MirrorCounts& counts, Instant now);
 
 // OK if the verification finds no difference. kFailedPrecondition if it does, if the source keeps
-// changing, or if the journal is that of another source. Otherwise the errors of Client; while
-// following, an unavailable server is waited for. Yields.
+// changing, or if the journal is that of another source. kInvalidArgument: see same_server.h.
+// Otherwise the errors of Client; while following, an unavailable server is waited for. Yields.
 Status mirror(const MirrorContext& context);
 
 }  // namespace drumlin::transfer

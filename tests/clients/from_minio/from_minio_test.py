@@ -69,6 +69,14 @@ class Objects(FromMinio):
             if stop.wait(0.02) and number >= 50:
                 return
 
+    def test_minio_is_refused_as_the_target(self) -> None:
+        self.source.create_bucket(Bucket="photos")
+        done = run_drumlin("import", "--from-s3", f"http://localhost:{self.minio.port}", "--bucket", "photos",
+                           "--port", str(self.minio.port), cwd=self.directory,
+                           env={**self.minio.environment(), **self.minio.variables})
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("is a MinIO", done.stderr)
+
     def test_a_move_under_writes(self) -> None:
         self.fill()
         self.add_user("app", "readwrite")

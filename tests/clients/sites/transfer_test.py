@@ -20,6 +20,7 @@ import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
+from support.program import run_drumlin
 from support.world import BINARY, World, WorldTest
 
 MIB = 1 << 20
@@ -479,6 +480,16 @@ class FromS3(TransferTest):
             address = f"127.0.0.1:{closed.getsockname()[1]}"
             with unittest.mock.patch.dict(os.environ, {"https_proxy": "socks5://" + address}):
                 self.at_target("import", "--from-s3", "https://" + address, code=1, says="the proxy is not used")
+
+    def test_a_server_is_not_verified_against_itself(self) -> None:
+        self.copy.create_bucket(Bucket="own")
+        self.copy.put_object(Bucket="own", Key="k", Body=b"the only copy")
+        other_name = self.target.nodes[0].s3.replace("127.0.0.1", "localhost")
+        done = run_drumlin("import", "--from-s3", other_name, "--bucket", "own", node=self.target.nodes[0],
+                           cwd=self.directory, env=self.target.environment())
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("the same server", done.stderr)
+        self.assertNotIn("Uploads", self.copy.list_multipart_uploads(Bucket="own"))
 
     def test_bad_input(self) -> None:
         self.at_target("import", "--from-s3", "127.0.0.1", code=1, says="http://HOST")
