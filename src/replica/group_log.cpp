@@ -68,7 +68,10 @@ void GroupLog::throttle_catch_up(size_t bytes) {
 
 void GroupLog::begin_after_snapshot() {
   const raft::Log& log = core_.log();
-  snapshot_mark_ = services_.wal.append({mark_of(id_, log)}, wal::Wal::Source::kPeer);
+  // A mark shows that later entries are void only while the entry that it names is still on disk.
+  const bool is_empty = log.start() == log.last_index();
+  snapshot_mark_ = services_.wal.append({is_empty ? restart_of(id_, log) : mark_of(id_, log)},
+                                        wal::Wal::Source::kPeer);
   services_.wal.cut(id_, log.start());
 }
 

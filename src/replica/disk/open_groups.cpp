@@ -35,6 +35,7 @@ class OpeningGroups {
     }
     DRUMLIN_TRY(check_room(logs));
     DRUMLIN_TRY(record_losses(logs));
+    DRUMLIN_TRY(record_new_beginnings(logs));
     Groups out;
     for (const auto& [id, voters] : voters_) {
       DRUMLIN_ASSIGN(auto group, open(id, std::move(appliers.at(id)), std::move(logs.at(id).log)));
@@ -48,6 +49,7 @@ class OpeningGroups {
   Status open_appliers(std::map<GroupId, std::unique_ptr<Applier>>& out);
   Status check_room(const std::map<GroupId, RecoveredLog>& logs) const;
   Status record_losses(const std::map<GroupId, RecoveredLog>& logs);
+  Status record_new_beginnings(const std::map<GroupId, RecoveredLog>& logs);
   Status store_bounds(const Groups& groups);
   Status write_durably(std::vector<wal::Record> records);
   raft::Damage damage_of(GroupId id) const;
@@ -120,6 +122,14 @@ Status OpeningGroups::record_losses(const std::map<GroupId, RecoveredLog>& logs)
     records.push_back(restart_of(id, log.log));
     for (const raft::Entry& entry : log.again)
       records.push_back(record_of(id, entry));
+  }
+  return write_durably(std::move(records));
+}
+
+Status OpeningGroups::record_new_beginnings(const std::map<GroupId, RecoveredLog>& logs) {
+  std::vector<wal::Record> records;
+  for (const auto& [id, log] : logs) {
+    if (log.begins_anew) records.push_back(restart_of(id, log.log));
   }
   return write_durably(std::move(records));
 }
@@ -272,8 +282,8 @@ Status OpeningGroups::adopt_state(GroupId id, const Applier& applier, raft::Log&
 }
 
 Status OpeningGroups::begin_log_at(GroupId id, const RecoveredLogs::Base& base, raft::Log& log) {
-  log.restore_start(base.applied, base.term, base.members);
-  const Lsn lsn = services_.wal.append({mark_of(id, log)});
+  log.reset(base.applied, base.term, base.members);
+  const Lsn lsn = services_.wal.append({restart_of(id, log)});
   return services_.wal.wait_durable(lsn, kNever);
 }
 

@@ -1,6 +1,7 @@
 #include "replica/disk/recovery.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/codec.h"
 #include "raft/types.h"
@@ -22,6 +23,18 @@ wal::Record beginning_of(uint8_t kind, GroupId group, const raft::Log& log) {
   Writer(data).u64(start.applied.value());
   if (start.members) data += start.members->encode();
   return wal::Record{group, kind, start.term, LogIndex(), Blob(std::move(data))};
+}
+
+// Terms never decrease, so a snapshot has replaced entries that follow it with an earlier term.
+bool is_replaced_by(const raft::Log& log, const RecoveredLogs::Base& earlier) {
+  return earlier.applied <= log.start() && log.start() < log.last_index() &&
+         log.term_at(log.start() + 1) < earlier.term;
+}
+
+// Whether the log has the last entry of that state, or begins right after it.
+bool continues_state(const raft::Log& log, const RecoveredLogs::Base& state) {
+  return log.start() == state.applied ? !is_replaced_by(log, state)
+                                      : log.matches(state.applied, state.term);
 }
 
 }  // namespace
@@ -77,9 +90,11 @@ Status RecoveredLogs::visit_mark(Group& group, const wal::Record& record) {
   if (!valid) {
     return {Code::kCorrupt, "a malformed mark of shard " + record.group.to_string()};
   }
-  if (record.kind == wal::kRestart) {
+  // Releases up to 0.2.0 record every snapshot with a mark.
+  if (record.kind == wal::kRestart || is_replaced_by(group.log, {index, record.term})) {
     group.log.reset(index, record.term, members);
     group.begins_nowhere = group.after_hole = group.entries_since = false;
+    group.ends_with_lost_mark = false;
     group.before.clear();
     return {};
   }
@@ -97,7 +112,7 @@ Status RecoveredLogs::visit_mark(Group& group, const wal::Record& record) {
   } else {
     group.log.restore_start(index, record.term, members);
   }
-  group.begins_nowhere = group.after_hole = false;
+  group.begins_nowhere = group.after_hole = group.ends_with_lost_mark = false;
   return {};
 }
 
@@ -111,7 +126,12 @@ Status RecoveredLogs::visit_entry(Group& group, const wal::Record& record) {
   const raft::Log& log = group.log;
   const bool first = group.after_hole && !group.entries_since && group.begins_nowhere;
   const bool before = group.begins_nowhere && record.index <= log.start();
-  if (first || record.index > log.last_index() + 1 || (before && record.index != LogIndex())) {
+  // Consecutive entries of one term are from one leader, whatever was lost between them.
+  const bool may_follow_snapshot = std::exchange(group.ends_with_lost_mark, false) &&
+                                   record.index <= group.base.applied + 1 &&
+                                   !log.matches(record.index - 1, record.term);
+  if (first || record.index > log.last_index() + 1 ||
+      ((before || may_follow_snapshot) && record.index != LogIndex())) {
     group.log.reset(record.index - 1, Term());
     group.begins_nowhere = record.index != LogIndex(1);
   }
@@ -131,7 +151,8 @@ Status RecoveredLogs::hole(const wal::Hole& hole, const wal::Wal::Reread& reread
     if (found == groups_.end()) continue;
     Group& group = found->second;
     group.result.where = hole.file + " at offset " + std::to_string(hole.offset);
-    if (!hole.any_group && affected.last_index == LogIndex()) {
+    if (!hole.any_group && affected.last_index == LogIndex() && !group.kv_is_empty) {
+      group.ends_with_lost_mark = true;
       group.marks_lost = true;
       continue;
     }
@@ -153,7 +174,9 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
     if (!group.begins_nowhere && group.log.start() > group.base.applied) {
       group.base = start_of(group.log);
     }
-    if (!group.begins_nowhere && group.log.last_index() > group.base.applied) {
+    // Entries that contradict the kv were replaced by a snapshot, whose record may be in the hole.
+    if (!group.begins_nowhere && continues_state(group.log, group.base) &&
+        group.log.last_index() > group.base.applied) {
       DRUMLIN_ASSIGN(std::vector<wal::Record> left,
                      reread(id, group.base.applied + 1, group.log.last_index()));
       for (wal::Record& record : left)
@@ -161,7 +184,7 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
     }
   }
   group.after_hole = true;
-  group.entries_since = false;
+  group.entries_since = group.ends_with_lost_mark = false;
   group.begins_nowhere = true;
   group.log.reset(LogIndex(), Term());
   return {};
@@ -170,15 +193,19 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
 // The hole lost nothing if the entries after it continue the state of the kv, either directly or
 // because a mark says so.
 void RecoveredLogs::close_hole(Group& group) {
-  const auto& [applied, term, members] = group.base;
-  raft::Log& log = group.log;
-  const bool reaches = log.start() <= applied && applied <= log.last_index();
   if (group.after_hole && !group.entries_since) return;
-  if (!reaches) return;
-  if (group.begins_nowhere)
-    log.restore_start(applied, log.start() == applied ? Term() : log.term_at(applied));
-  if (group.begins_nowhere && log.start() == applied) log.set_start(term, members);
+  if (!continues_state(group.log, group.base)) return;
+  if (group.begins_nowhere) {
+    group.log.compact(group.base.applied);
+    group.log.set_start(group.base.term, group.base.members);
+  }
   group.begins_nowhere = group.after_hole = false;
+}
+
+// Without the restart record, a later start would join new entries to those that are dropped here.
+void RecoveredLogs::begin_at_kv(Group& group) {
+  group.log.reset(group.base.applied, group.base.term, group.base.members);
+  group.result.begins_anew = true;
 }
 
 void RecoveredLogs::allow_lost_marks() {
@@ -192,15 +219,19 @@ void RecoveredLogs::allow_lost_marks() {
 Status RecoveredLogs::finish() {
   for (auto& [id, group] : groups_) {
     close_hole(group);
-    // Only the mark is left of a log that was truncated to its end. If the mark is lost too, the kv
-    // says where the log ended.
-    const bool only_marks = group.marks_lost && !group.after_hole && !group.begins_nowhere;
-    if (only_marks && group.log.last_index() < group.base.applied) {
-      group.log.reset(group.base.applied, group.base.term, group.base.members);
+    const bool kv_is_ahead =
+        group.log.start() <= group.base.applied && !continues_state(group.log, group.base);
+    if (kv_is_ahead && !group.after_hole) {
+      // A log that was truncated to its end, or replaced by a snapshot, consists of one record.
+      // If that is lost, the kv says where the log ended. Other causes are for open_groups().
+      if (group.ends_with_lost_mark) {
+        begin_at_kv(group);
+      } else if (group.begins_nowhere) {
+        group.log.reset(LogIndex(), Term());
+      }
       continue;
     }
-    const bool no_beginning =
-        group.marks_lost && (group.begins_nowhere || group.log.last_index() == LogIndex());
+    const bool no_beginning = group.marks_lost && group.begins_nowhere;
     if (group.after_hole || no_beginning) {
       group.entries_since = group.entries_since || no_beginning;
       DRUMLIN_TRY(count_loss(group));
@@ -218,9 +249,12 @@ Status RecoveredLogs::count_loss(Group& group) {
     group.ended = group.log.last_index();
     group.ended_term = group.log.last_term();
   }
-  group.log.reset(group.base.applied, group.base.term, group.base.members);
   // The kv has the effects of all lost entries.
-  if (group.ended == group.base.applied && group.ended != LogIndex()) return {};
+  if (group.ended == group.base.applied && group.ended != LogIndex()) {
+    begin_at_kv(group);
+    return {};
+  }
+  group.log.reset(group.base.applied, group.base.term, group.base.members);
   RecoveredLog& result = group.result;
   result.lost = true;
   if (group.ended > group.base.applied) {

@@ -12,7 +12,13 @@
 // applied an entry that also exists after the hole, or if a mark says that the log begins there.
 // Otherwise the log consists of the entries before the hole, and the last entry after it restricts
 // the replica's vote (raft::Damage). The log then gets a record of kind wal::kRestart: like a mark,
-// but it invalidates all earlier records. The remaining entries are written again after it.
+// but it invalidates all earlier records. The remaining entries are written again after it. A
+// snapshot that empties the log is recorded in the same way.
+//
+// A hole that took only marks or restart records may have taken that of a snapshot. The kv has
+// every entry that such a record names, unless it is empty. So the entries on both sides of the hole
+// are joined only if they are of one term, or if the kv ends before them. With an empty kv the hole
+// counts like any other.
 #pragma once
 
 #include <map>
@@ -35,8 +41,9 @@ raft::Entry entry_of(wal::Record record);
 struct RecoveredLog {
   explicit RecoveredLog(size_t cache_bytes) : log(cache_bytes) {}
   raft::Log log;
-  bool lost = false;  // entries were lost; write a restart record, then `again`
-  Term known_term;    // if lost: the term of the last entry before the loss, if known; else 0
+  bool lost = false;         // entries were lost; write a restart record, then `again`
+  bool begins_anew = false;  // the kv has taken the place of records; write a restart record
+  Term known_term;  // if lost: the term of the last entry before the loss, if known; else 0
   LogIndex known_index;
   std::string where;  // place of the hole: file and offset
   std::vector<raft::Entry> again;
@@ -69,15 +76,21 @@ class RecoveredLogs {
 
  private:
   struct Group {
-    Group(size_t cache_bytes, Base kept) : log(cache_bytes), base(kept), result(cache_bytes) {}
+    Group(size_t cache_bytes, Base kept)
+        : log(cache_bytes),
+          base(kept),
+          kv_is_empty(kept.applied == LogIndex()),
+          result(cache_bytes) {}
     raft::Log log;
     Base base;
+    bool kv_is_empty;
     // No mark names the predecessor of the first entry so far, so its term is not known.
     bool begins_nowhere = false;
-    bool after_hole = false;     // nothing has shown yet that the last hole lost no entries
-    bool entries_since = false;  // there were entries after that hole
-    bool marks_lost = false;     // a mark was in a hole
-    LogIndex ended;              // the last entry of the log with the hole, if known; else 0
+    bool after_hole = false;           // nothing has shown yet that the last hole lost no entries
+    bool entries_since = false;        // there were entries after that hole
+    bool marks_lost = false;           // a mark was in a hole
+    bool ends_with_lost_mark = false;  // and nothing since shows that the log is still valid
+    LogIndex ended;                    // the last entry of the log with the hole, if known; else 0
     Term ended_term;
     std::vector<raft::Entry> before;  // entries from before the hole that are not applied
     RecoveredLog result;
@@ -86,6 +99,7 @@ class RecoveredLogs {
   static Status visit_entry(Group& group, const wal::Record& record);
   Status begin_hole(GroupId id, Group& group, const wal::Wal::Reread& reread);
   static void close_hole(Group& group);
+  static void begin_at_kv(Group& group);
   static Status count_loss(Group& group);
   std::map<GroupId, Group> groups_;
   uint64_t records_ = 0;

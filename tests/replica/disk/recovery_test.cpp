@@ -120,6 +120,12 @@ TEST(RecoveredLogs, ALogThatWasCutBeginsWhereAMarkSays) {
       {"the mark is too old", {mark(4, 1), record(1, 8, 2)}, 0, 0, std::nullopt},
       {"only a mark before it", {record(1, 6, 2), mark(4, 1)}, 0, 0, std::nullopt},
       {"a snapshot took the log's place", {record(1, 1, 1), record(1, 2, 1), mark(2, 3)}, 2, 3, 2},
+      {"a snapshot replaced entries whose predecessor is gone",
+       {record(1, 3, 1), record(1, 4, 1), mark(2, 3)},
+       2,
+       3,
+       2},
+      {"the same, further on", {record(1, 4, 1), mark(2, 3)}, 2, 3, 2},
       {"a snapshot beyond the log", {record(1, 1, 1), mark(8, 3), record(1, 9, 3)}, 8, 3, 9},
   };
   for (const Front& front : fronts) {
@@ -190,7 +196,14 @@ std::vector<Holed> logs_with_holes() {
        2,
        {},
        std::nullopt},
-      {"marks only", {record(1, 1, 1)}, ended(0, 0), {record(1, 2, 1)}, 0, {1, 1}, std::nullopt},
+      {"marks only", {record(1, 1, 1)}, ended(0, 0), {record(1, 2, 1)}, 1, {1}, std::nullopt},
+      {"marks only, but without the kv that may have been a snapshot",
+       {record(1, 1, 1)},
+       ended(0, 0),
+       {record(1, 2, 2)},
+       0,
+       {1},
+       2},
       {"an entry in the middle: what is before stays, the end is known",
        {record(1, 1, 1), record(1, 2, 1)},
        ended(3, 1),
@@ -250,7 +263,7 @@ std::vector<Holed> logs_with_holes() {
        {},
        0,
        {},
-       5},
+       0},
       {"the mark is lost, and the kv does without",
        {record(1, 4, 1), record(1, 5, 2)},
        ended(0, 0),
@@ -331,6 +344,51 @@ TEST(RecoveredLogs, AHoleCostsOnlyWhatTheKvHasNot) {
     EXPECT_EQ(found.again.size(), found.lost ? holed.log.size() : 0u);
     if (found.lost) {
       EXPECT_EQ(found.where, "wal/x at offset 64");
+    }
+  }
+}
+
+// A deposed leader has the entries `first` to 4 of term 1. A snapshot after entry 2 of term 2 has
+// replaced them, and its record is lost.
+RecoveredLog after_lost_snapshot(uint64_t first, const wal::Hole& hole,
+                                 const std::vector<wal::Record>& later, uint64_t applied) {
+  RecoveredLogs logs(
+      std::map<GroupId, RecoveredLogs::Base>{{GroupId(1), {LogIndex(applied), Term(2)}}}, kCache);
+  for (uint64_t index = first; index <= 4; ++index)
+    EXPECT_TRUE(logs.visit(record(1, index, 1)).ok());
+  const auto reread = [](GroupId, LogIndex from, LogIndex last) {
+    std::vector<wal::Record> out;
+    for (; from <= last; ++from)
+      out.push_back(record(1, from.value(), 1));
+    return Result<std::vector<wal::Record>>(out);
+  };
+  EXPECT_TRUE(logs.hole(hole, reread).ok());
+  for (const wal::Record& r : later)
+    EXPECT_TRUE(logs.visit(r).ok());
+  EXPECT_TRUE(logs.finish().ok());
+  return logs.take(GroupId(1));
+}
+
+TEST(RecoveredLogs, EntriesThatASnapshotReplacedDoNotReturnWithoutItsRecord) {
+  const wal::Hole only_mark{"wal/x", 64, "why", {ended(0, 0)}, false, false};
+  const wal::Hole whole_batch{"wal/x", 64, "why", {}, true, false};
+  for (const uint64_t first : {1U, 2U, 3U}) {
+    SCOPED_TRACE(first);
+    for (const uint64_t applied : {2U, 3U}) {
+      const RecoveredLog went_on =
+          after_lost_snapshot(first, only_mark, {record(1, 3, 2), record(1, 4, 2)}, applied);
+      EXPECT_FALSE(went_on.lost);
+      EXPECT_EQ(went_on.log.start(), LogIndex(applied));
+      EXPECT_TRUE(went_on.log.matches(LogIndex(applied), Term(2)));
+      EXPECT_TRUE(went_on.log.matches(LogIndex(4), Term(2)));
+    }
+    for (const wal::Hole& hole : {only_mark, whole_batch}) {
+      const RecoveredLog idle = after_lost_snapshot(first, hole, {}, 2);
+      EXPECT_EQ(idle.lost, hole.any_group);
+      EXPECT_EQ(idle.begins_anew, !hole.any_group);
+      EXPECT_EQ(idle.log.last_index(), LogIndex(2));
+      EXPECT_EQ(idle.log.last_term(), Term(2));
+      EXPECT_TRUE(idle.again.empty());
     }
   }
 }
