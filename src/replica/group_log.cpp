@@ -72,7 +72,7 @@ void GroupLog::begin_after_snapshot() {
   const bool is_empty = log.start() == log.last_index();
   snapshot_mark_ = services_.wal.append({is_empty ? restart_of(id_, log) : mark_of(id_, log)},
                                         wal::Wal::Source::kPeer);
-  services_.wal.cut(id_, log.start());
+  services_.wal.cut(id_, is_empty ? services_.wal.last_index(id_) : log.start());
 }
 
 Status GroupLog::discard() {

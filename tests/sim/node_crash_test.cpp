@@ -88,11 +88,12 @@ TEST(NodeCrash, ACheckpointTakesNothingThatWasAcknowledged) {
 }
 
 // The state after entry `index` of shard 0, in parts. False if the node will not have it.
-bool send_snapshot(OneNode& node, uint64_t index, uint64_t transfer) {
+bool send_snapshot(OneNode& node, uint64_t index, uint64_t transfer, Term term = kTerm) {
   constexpr size_t kRows = 7;  // a part
   const std::vector<replica::SnapshotPart::Row> rows = stories()[0].rows(index);
   replica::SnapshotPart part;
-  part.term = part.index_term = kTerm;
+  part.term = term;
+  part.index_term = kTerm;
   part.index = LogIndex(index);
   part.transfer = transfer;
   for (;;) {
@@ -159,6 +160,29 @@ TEST(NodeCrash, ASnapshotIsInstalledWholeOrNotAtAll) {
     return cut;
   });
   EXPECT_GT(old, 20u);
+}
+
+TEST(NodeCrash, EntriesThatASnapshotReplacedKeepNoFile) {
+  OneNode node(before(), 0);
+  node.boot();
+  node.run([&] {
+    // They only have to differ from the snapshot's entry, and nobody commits them.
+    raft::Message message;
+    message.type = raft::MessageType::kAppend;
+    message.from = kLeader;
+    message.to = kSelf;
+    message.term = kTerm + 1;
+    message.index = LogIndex(kOld);
+    message.log_term = kTerm;
+    for (uint64_t i = kOld + 1; i <= kLast; ++i)
+      message.entries.push_back({kTerm + 1, LogIndex(i), raft::EntryKind::kNoop, Blob()});
+    node.group(0).step(std::move(message));
+    while (node.group(0).core().durable() < LogIndex(kLast))
+      node.pause();
+    ASSERT_TRUE(send_snapshot(node, kNew, 1, kTerm + 2));
+    EXPECT_EQ(node.group(0).core().last_index(), LogIndex(kNew));
+    EXPECT_EQ(node.parts().data->wal->last_index(GroupId(0)), LogIndex());
+  });
 }
 
 }  // namespace
