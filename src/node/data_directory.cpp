@@ -96,6 +96,19 @@ Status DataDirectory::note_lost_end(const replica::Voters& voters) {
   return note_torn_end(everywhere, voters);
 }
 
+// A power cut explains neither a torn write after an orderly stop, nor a kv that is ahead of a
+// synced log. Such damage may have taken the last entries of any shard, even without a torn write.
+Status DataDirectory::judge_end_of_log(const InitialDisk& found, const replica::Voters& voters,
+                                       const replica::RecoveredLogs& logs, bool was_torn) {
+  const bool was_synced = !found.block.loose || found.block.clean;
+  end_is_damaged_ = (was_torn && found.block.clean) || (was_synced && logs.any_is_too_short());
+  if (!end_is_damaged_) return {};
+  observer_.log.warn("wal", "the end of the log is damaged: it lacks writes that were synced", {});
+  wal::Hole everywhere;
+  everywhere.file = "the end of the log";
+  return was_torn ? Status() : note_torn_end(everywhere, voters);
+}
+
 Status DataDirectory::open_log(const InitialDisk& found, const replica::Voters& voters,
                                replica::RecoveredLogs& logs, Cancellation& stop) {
   wal::Wal::Options options;
@@ -126,13 +139,16 @@ Status DataDirectory::open_log(const InitialDisk& found, const replica::Voters& 
     }
     return logs.visit(record);
   };
+  bool was_torn = false;
   const auto hole = [&](const wal::Hole& lost, const wal::Wal::Reread& reread) -> Status {
     if (found.fresh) return {Code::kCorrupt, "there is a damaged log, but no superblock"};
+    was_torn = lost.torn;
     return lost.torn ? note_torn_end(lost, voters) : logs.hole(lost, reread);
   };
   DRUMLIN_ASSIGN(wal, wal::Wal::open(runtime_, observer_, options, visit, hole));
   if (!has_last_copy()) logs.allow_lost_marks();
   DRUMLIN_TRY(logs.finish());
+  DRUMLIN_TRY(judge_end_of_log(found, voters, logs, was_torn));
   observer_.log.info("wal", "log read",
                      {{"records", logs.records()},
                       {"bytes", wal->bytes_appended()},

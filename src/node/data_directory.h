@@ -33,6 +33,8 @@ class DataDirectory : public Storage {
   // For a failure to open the replicas: marks a damaged kv for the next start, or adds the remedy.
   // Yields.
   Status explain(const Status& failure);
+  // After open(): as wal::Wal::found(), for the peers, which refuse a disk that has gone back.
+  Lsn found_end_of_log() const { return end_is_damaged_ ? Lsn(UINT64_MAX) : wal->found(); }
   // Durable on return; halts the node if that fails. Yields.
   void change_superblock(const std::function<void(wal::Superblock&)>& change);
 
@@ -51,6 +53,8 @@ class DataDirectory : public Storage {
   Result<replica::RecoveredLogs> known_logs(const replica::Voters& voters);
   Status note_torn_end(const wal::Hole& hole, const replica::Voters& voters);
   Status note_lost_end(const replica::Voters& voters);
+  Status judge_end_of_log(const InitialDisk& found, const replica::Voters& voters,
+                          const replica::RecoveredLogs& logs, bool was_torn);
   Status open_log(const InitialDisk& found, const replica::Voters& voters,
                   replica::RecoveredLogs& logs, Cancellation& stop);
   Status open_drives();
@@ -60,6 +64,7 @@ class DataDirectory : public Storage {
   const Config& config_;
   const Hooks& hooks_;
   const membership::LocalRegistry& registry_;
+  bool end_is_damaged_ = false;  // so nobody can say how far the log went
 };
 
 }  // namespace drumlin::node

@@ -160,7 +160,7 @@ Status Node::Parts::open(Cancellation& stop) {
 void Node::Parts::build_identity() {
   identity = identity_of(config, data->superblock->get());
   identity.other_cluster_ids = other_cluster_ids(given, config);
-  identity.found = {data->wal->found().value(), data->hard_states->changes()};
+  identity.found = {data->found_end_of_log().value(), data->hard_states->changes()};
   if (config.peer_tls) identity.encrypt = encrypt;
   peer_disks = std::make_unique<membership::PeerDisks>(
       runtime, observer, config, registry->get(), *data->superblock,

@@ -90,6 +90,7 @@ Result<RecoveredLogs::Base> Applier::base(kv::Kv& kv, uint32_t number) {
   shard::Shard shard(number, last.generation);
   DRUMLIN_TRY(shard.load_meta(*view).with_context("shard " + std::to_string(number)));
   RecoveredLogs::Base out{shard.applied(), shard.applied_term()};
+  out.is_snapshot = last.index == out.applied;
   DRUMLIN_TRY(read_members(*view, shard.keys(), out.members));
   return out;
 }

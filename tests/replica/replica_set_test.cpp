@@ -197,20 +197,24 @@ TEST_F(ReplicaSetTest, AfterTwoLossesTheLaterEndOfTheLogCounts) {
   }
 }
 
-TEST_F(ReplicaSetTest, ALogWhoseOnlyMarkWasTornBeginsAtTheState) {
-  before_open = [&](RecoveredLogs& /*logs*/) {
+TEST_F(ReplicaSetTest, ALogThatWasTornBeforeTheStateBeginsThereWithACertainLoss) {
+  before_open = [&](RecoveredLogs& logs) {
     const raft::Entry entry{Term(1), LogIndex(1), raft::EntryKind::kCommand, Blob(command_of(1))};
     std::string reply;
     ASSERT_TRUE(Applier::open(*services, 0).value()->try_apply(entry, reply).ok());
+    const std::map<GroupId, RecoveredLogs::Base> bases{{GroupId(0), {entry.index, entry.term}}};
+    logs = RecoveredLogs(bases, 1u << 20);
+    ASSERT_TRUE(logs.finish().ok());
     storage->meanwhile(0s, [&] {
       const auto record_torn_end = [](wal::Superblock& block) {
-        block.losses[GroupId(0)].mark = 1;
+        block.boot_counter = block.losses[GroupId(0)].mark = 1;
       };
       ASSERT_TRUE(storage->superblock().change(record_torn_end).ok());
     });
   };
   ASSERT_NO_FATAL_FAILURE(open(1, {NodeId(1), NodeId(2)}));
   EXPECT_EQ(set->group(0)->core().log().start(), LogIndex(1));
+  EXPECT_TRUE(set->group(0)->core().damage().certain());
 }
 
 TEST_F(ReplicaSetTest, EntriesOfOthersAreDroppedWhileTheLogsQueueIsFull) {

@@ -28,6 +28,7 @@ class OpeningGroups {
     for (const auto& [id, voters] : voters_)
       logs.emplace(id, recovered.take(id));
     for (auto& [id, log] : logs) {
+      count_lost_end(id, *appliers.at(id), log);
       const bool has_entries = log.log.last_index() != LogIndex() || log.known_index != LogIndex();
       log.lost =
           log.lost && (has_entries || has_taken_part(services_.hard_states, id, voters_.at(id),
@@ -47,6 +48,7 @@ class OpeningGroups {
 
  private:
   Status open_appliers(std::map<GroupId, std::unique_ptr<Applier>>& out);
+  void count_lost_end(GroupId id, const Applier& applier, RecoveredLog& log) const;
   Status check_room(const std::map<GroupId, RecoveredLog>& logs) const;
   Status record_losses(const std::map<GroupId, RecoveredLog>& logs);
   Status record_new_beginnings(const std::map<GroupId, RecoveredLog>& logs);
@@ -79,6 +81,16 @@ Status OpeningGroups::open_appliers(std::map<GroupId, std::unique_ptr<Applier>>&
     }
   });
   return opened;
+}
+
+// Only durable entries are applied. So if the kv is ahead of the log, what looked like a torn tail
+// was damage, and the loss is certain. No loss is on record if no other replica can restore it.
+void OpeningGroups::count_lost_end(GroupId id, const Applier& applier, RecoveredLog& log) const {
+  const bool is_damaged = log.is_too_short && !services_.options.log_may_be_short;
+  if (!is_damaged || damage_of(id).mark == 0) return;
+  log.log.reset(applier.applied(), applier.applied_term(), applier.loaded_members());
+  log.lost = true;
+  log.where = "the end of the log";
 }
 
 // The entries before a hole are written again, and may not fit into the reserve. They are not
@@ -176,10 +188,7 @@ raft::Damage OpeningGroups::damage_of(GroupId id) const {
 Result<std::unique_ptr<Group>> OpeningGroups::open(GroupId id, std::unique_ptr<Applier> applier,
                                                    raft::Log log) {
   DRUMLIN_TRY(adopt_snapshot(id, *applier, log));
-  // The log of an idle shard is only a mark, which a torn tail may have taken.
-  const bool lost_its_mark = log.last_index() == LogIndex() && damage_of(id).mark != 0;
-  if (services_.options.log_may_be_short || lost_its_mark)
-    DRUMLIN_TRY(adopt_state(id, *applier, log));
+  if (services_.options.log_may_be_short) DRUMLIN_TRY(adopt_state(id, *applier, log));
   DRUMLIN_TRY(check_state(id, *applier, log));
   // Entries that a restart record has invalidated would keep their files for ever.
   services_.wal.cut(id,

@@ -224,6 +224,7 @@ Status RecoveredLogs::finish() {
     if (kv_is_ahead && !group.after_hole) {
       // A log that was truncated to its end, or replaced by a snapshot, consists of one record.
       // If that is lost, the kv says where the log ended. Other causes are for open_groups().
+      group.result.is_too_short = !group.ends_with_lost_mark && !group.base.is_snapshot;
       if (group.ends_with_lost_mark) {
         begin_at_kv(group);
       } else if (group.begins_nowhere) {
@@ -266,6 +267,11 @@ Status RecoveredLogs::count_loss(Group& group) {
     DRUMLIN_TRY(group.log.restore(entry));
   result.again = std::move(group.before);
   return {};
+}
+
+bool RecoveredLogs::any_is_too_short() const {
+  return std::ranges::any_of(groups_,
+                             [](const auto& each) { return each.second.result.is_too_short; });
 }
 
 RecoveredLog RecoveredLogs::take(GroupId group) {

@@ -47,6 +47,8 @@ struct RecoveredLog {
   LogIndex known_index;
   std::string where;  // place of the hole: file and offset
   std::vector<raft::Entry> again;
+  // It lacks entries that the kv has applied from it, and no hole explains that.
+  bool is_too_short = false;
 };
 
 class RecoveredLogs {
@@ -56,6 +58,7 @@ class RecoveredLogs {
     LogIndex applied;
     Term term;
     std::optional<raft::Membership> members = {};  // nothing: the founders
+    bool is_snapshot = false;  // it came as one, so a crash may have kept it out of the log
   };
   // `cache_bytes`: size of each group's newest entries that stay in memory.
   RecoveredLogs(const std::vector<GroupId>& groups, size_t cache_bytes);
@@ -71,6 +74,8 @@ class RecoveredLogs {
   // Call after the last record. kCorrupt if entries are missing at the start of a log and no hole
   // explains it.
   Status finish();
+  // After finish(): whether that holds for some RecoveredLog.
+  bool any_is_too_short() const;
   RecoveredLog take(GroupId group);
   uint64_t records() const { return records_; }
 

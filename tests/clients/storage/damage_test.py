@@ -15,7 +15,7 @@ import unittest
 import botocore.exceptions
 
 from support.api import call_api
-from support.world import BINARY, WorldTest
+from support.world import BINARY, WorldTest, cluster
 
 PATIENCE_S = 60.0
 REST_S = 1.0  # after so long all that was acknowledged is known to be durable
@@ -63,6 +63,20 @@ class Damage(WorldTest):
         time.sleep(REST_S)
         node.signal(9)
         self.assertTrue(node.wait_dead(10))
+
+    def stop(self, node: cluster.Node) -> None:
+        node.signal(signal.SIGTERM)
+        self.assertTrue(node.wait_dead(10))
+
+    @staticmethod
+    def zero_log(node: cluster.Node, body: bytes, length: int | None = None, from_batch: bool = False) -> None:
+        """Zeroes the log from this body on, or from the beginning of its batch; by default to the end."""
+        path = max(pathlib.Path(node.data).glob("wal/wal-*.log"))
+        content = path.read_bytes()
+        at = content.rindex(b"DrW1", 0, content.index(body)) if from_batch else content.index(body)
+        with path.open("r+b") as file:
+            file.seek(at)
+            file.write(bytes(length or len(content) - at))
 
     def restart(self, node, ready=True):
         subprocess.run(node.restart_command(), shell=True, check=True, timeout=10)
@@ -155,6 +169,28 @@ class ThreeReplicas(Damage):
         if node.wait_dead(0):
             self.restart(node, ready=False)
         return self.admin(node, "status").returncode == 0
+
+
+class EndOfTheLog(Damage):
+    NODES = 3
+    SETTINGS = {"cluster.shards": "4"}
+
+    def test_a_node_whose_store_has_the_lost_entries_takes_part_again(self) -> None:
+        node, s3 = self.world.nodes[2], self.world.s3(0)
+        s3.create_bucket(Bucket="rot")
+        # At the beginning of a batch, zeros look like the end of the log.
+        for from_batch in (False, True):
+            keys = [f"key-{from_batch}-{i}" for i in range(8)]
+            for key in keys:
+                s3.put_object(Bucket="rot", Key=key, Body=body_of(key))
+            self.wait_for("the node does not catch up", lambda: self.whole(node))
+            time.sleep(2 * REST_S)  # until the others know how far its log is
+            self.stop(node)
+            self.zero_log(node, body_of(keys[4]), from_batch=from_batch)
+            self.restart(node, ready=False)
+            self.wait_for("the node does not catch up", lambda: node.wait_dead(0) or self.whole(node))
+            self.assertFalse(node.wait_dead(0), node.log_tail())
+            self.expect(self.world.s3(2), keys)
 
 
 class Bodies(Damage):
