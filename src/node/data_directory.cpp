@@ -128,6 +128,7 @@ Status DataDirectory::open_log(const InitialDisk& found, const replica::Voters& 
   options.queue_bytes = config_.limits.wal_queue_bytes;
   options.epoch = found.block.boot_counter + 1;
   options.must_exist = !found.fresh;
+  if (found.block.all_applied) logs.trust_kv();
   const Instant began = runtime_.clock().now();
   const auto visit = [&](const wal::Record& record, const wal::Location&) -> Status {
     if (found.fresh) {

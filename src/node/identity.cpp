@@ -164,7 +164,7 @@ Status enter_disk(Runtime& runtime, observe::Observer observer, const Config& co
     // stop.
     block.loose =
         config.wal_sync != wal::name_of(wal::SyncPolicy::kAlways) || (block.loose && !block.clean);
-    block.clean = false;
+    block.clean = block.all_applied = false;
   };
   if (found.fresh) {
     wal::Superblock first = found.block;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/concurrency/no_yield.h"
 #include "membership/disks/disk_admission.h"
 #include "membership/join.h"
@@ -460,12 +462,20 @@ Status Node::Parts::stop_in_order() {
         data->hard_states->put(group, {lost_disk->terms[group], config.id});
     }
   }
+  // Before the flush, which an entry that is being applied may miss.
+  const bool all_applied = std::ranges::all_of(replicas->groups(), [](const auto& each) {
+    const replica::Group& group = *each.second;
+    return group.life().vacant() || group.applied() >= group.core().last_index();
+  });
   DRUMLIN_TRY(data->hard_states->close());
   DRUMLIN_TRY(data->wal->close());
   DRUMLIN_TRY(runtime.offload([&] { return data->kv->flush(); }));
   DRUMLIN_TRY(peer_disks->write_records());
   if (lost_disk) DRUMLIN_TRY(take_over(*data->superblock, *lost_disk, lost_groups));
-  DRUMLIN_TRY(data->superblock->change([](wal::Superblock& block) { block.clean = true; }));
+  DRUMLIN_TRY(data->superblock->change([&](wal::Superblock& block) {
+    block.clean = true;
+    block.all_applied = all_applied;
+  }));
   observer.log.info("node", "stopped");
   return {};
 }

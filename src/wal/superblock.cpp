@@ -26,6 +26,7 @@ constexpr std::string_view kSuperblockMagic = "DrSB";
 constexpr uint32_t kSuperblockVersion = 2;
 constexpr uint32_t kSuperblockVersionWithRetired = 3;
 constexpr uint32_t kSuperblockVersionWithEnrollment = 4;
+constexpr uint8_t kCleanAndAllApplied = 2;  // releases up to 0.2.0 read it as 1
 constexpr size_t kHeaderBytes = 32;
 constexpr size_t kSector = 4096;
 
@@ -48,7 +49,7 @@ Payload encode_payload(const Superblock& s) {
   out.u64(s.node.value());
   out.u64(s.incarnation);
   out.u64(s.boot_counter);
-  out.u8(s.clean ? 1 : 0);
+  out.u8(!s.clean ? 0 : s.all_applied ? kCleanAndAllApplied : 1);
   out.u8(s.admitted ? 1 : 0);
   out.bytes(s.boot_id);
   out.bytes(s.kv_engine);
@@ -103,7 +104,9 @@ Result<Superblock> decode_payload(uint32_t version, std::string_view bytes) {
   s.node = NodeId(in.u64());
   s.incarnation = in.u64();
   s.boot_counter = in.u64();
-  s.clean = in.u8() != 0;
+  const uint8_t clean = in.u8();
+  s.clean = clean != 0;
+  s.all_applied = clean == kCleanAndAllApplied;
   s.admitted = in.u8() != 0;
   s.boot_id = in.bytes();
   s.kv_engine = in.bytes();
@@ -306,6 +309,7 @@ Status explain_superblock(std::string_view bytes, const Lines& line) {
            std::to_string(disk.incarnation) + ", last seen in boot " + std::to_string(disk.boot));
     }
   }
+  if (s.all_applied) line("  the kv has applied all entries of the log");
   if (s.others_lack) line("  other nodes may lack copies of what is here");
   if (s.kv_damaged) line("  the kv is damaged: the next start sets it aside");
   const bool whole = std::all_of(copies.begin(), copies.end(),

@@ -75,6 +75,8 @@ struct Superblock {
   std::vector<uint64_t> runs;
   std::string boot_id;  // Runtime::boot_id() of the last start
   bool clean = false;   // stopped in order since
+  // Only with `clean`: the kv had then applied the log of every shard to its end.
+  bool all_applied = false;
   // The log may lack what was acknowledged, unless `clean`: since then a start had another SyncPolicy than kAlways.
   bool loose = false;
   bool admitted = false;  // the cluster has accepted this node

@@ -156,7 +156,8 @@ class Salvage {
     DRUMLIN_ASSIGN(storage_, open_storage(runtime_, observer_.metrics, config_, hooks,
                                           /*set_aside=*/true, block.boot_counter + 1));
     DRUMLIN_ASSIGN(superblock_, wal::SuperblockStore::open(runtime_, observer_));
-    DRUMLIN_TRY(superblock_->change([](wal::Superblock& next) { next.kv_damaged = false; }));
+    DRUMLIN_TRY(superblock_->change(
+        [](wal::Superblock& next) { next.kv_damaged = next.all_applied = false; }));
     return salvage::DataDirectory{config_.id, &disk, storage_.quarantine->stores()};
   }
 

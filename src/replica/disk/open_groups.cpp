@@ -86,7 +86,8 @@ Status OpeningGroups::open_appliers(std::map<GroupId, std::unique_ptr<Applier>>&
 // Only durable entries are applied. So if the kv is ahead of the log, what looked like a torn tail
 // was damage, and the loss is certain. No loss is on record if no other replica can restore it.
 void OpeningGroups::count_lost_end(GroupId id, const Applier& applier, RecoveredLog& log) const {
-  const bool is_damaged = log.is_too_short && !services_.options.log_may_be_short;
+  const bool is_damaged =
+      log.is_too_short && !log.begins_anew && !services_.options.log_may_be_short;
   if (!is_damaged || damage_of(id).mark == 0) return;
   log.log.reset(applier.applied(), applier.applied_term(), applier.loaded_members());
   log.lost = true;

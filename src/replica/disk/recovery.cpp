@@ -66,6 +66,11 @@ RecoveredLogs::RecoveredLogs(const std::map<GroupId, Base>& groups, size_t cache
     groups_.emplace(group, Group(cache_bytes, base));
 }
 
+void RecoveredLogs::trust_kv() {
+  for (auto& [id, group] : groups_)
+    group.kv_has_all = !group.kv_is_empty;
+}
+
 Status RecoveredLogs::visit(const wal::Record& record) {
   const auto group = groups_.find(record.group);
   if (group == groups_.end()) {
@@ -173,6 +178,7 @@ Status RecoveredLogs::begin_hole(GroupId id, Group& group, const wal::Wal::Rerea
     // log continues from its present start.
     if (!group.begins_nowhere && group.log.start() > group.base.applied) {
       group.base = start_of(group.log);
+      group.kv_has_all = false;
     }
     // Entries that contradict the kv were replaced by a snapshot, whose record may be in the hole.
     if (!group.begins_nowhere && continues_state(group.log, group.base) &&
@@ -225,7 +231,7 @@ Status RecoveredLogs::finish() {
       // A log that was truncated to its end, or replaced by a snapshot, consists of one record.
       // If that is lost, the kv says where the log ended. Other causes are for open_groups().
       group.result.is_too_short = !group.ends_with_lost_mark && !group.base.is_snapshot;
-      if (group.ends_with_lost_mark) {
+      if (group.ends_with_lost_mark || group.kv_has_all) {
         begin_at_kv(group);
       } else if (group.begins_nowhere) {
         group.log.reset(LogIndex(), Term());
@@ -251,7 +257,9 @@ Status RecoveredLogs::count_loss(Group& group) {
     group.ended_term = group.log.last_term();
   }
   // The kv has the effects of all lost entries.
-  if (group.ended == group.base.applied && group.ended != LogIndex()) {
+  const bool ended_in_kv =
+      group.kv_has_all && group.ended <= group.base.applied && group.before.empty();
+  if (ended_in_kv || (group.ended == group.base.applied && group.ended != LogIndex())) {
     begin_at_kv(group);
     return {};
   }

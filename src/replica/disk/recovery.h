@@ -63,6 +63,9 @@ class RecoveredLogs {
   // `cache_bytes`: size of each group's newest entries that stay in memory.
   RecoveredLogs(const std::vector<GroupId>& groups, size_t cache_bytes);
   RecoveredLogs(const std::map<GroupId, Base>& groups, size_t cache_bytes);
+  // Call before the first record if the kv had applied every log to its end when the node stopped.
+  // Damage then costs nothing, unless the kv was lost since, or the log shows later entries.
+  void trust_kv();
   // For wal::Wal::open. kCorrupt for a group that the cluster does not have, as its log would be lost
   // unnoticed. kUnsupported for a kind of entry that this build does not know.
   Status visit(const wal::Record& record);
@@ -89,6 +92,7 @@ class RecoveredLogs {
     raft::Log log;
     Base base;
     bool kv_is_empty;
+    bool kv_has_all = false;  // see trust_kv()
     // No mark names the predecessor of the first entry so far, so its term is not known.
     bool begins_nowhere = false;
     bool after_hole = false;           // nothing has shown yet that the last hole lost no entries

@@ -315,6 +315,24 @@ class Alone(Damage):
         found = self.admin(node, "verify")
         self.assertEqual((found.returncode, says in found.stdout), (0, False), found.stdout)
 
+    def test_damage_to_the_log_costs_nothing_after_an_orderly_stop(self) -> None:
+        node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
+        s3.create_bucket(Bucket="rot")
+        keys: list[str] = []
+        # First a sector, whose batch headers said whose entries it had, and then the end.
+        for length in (4096, None):
+            keys += [f"key-{length}-{i}" for i in range(8)]
+            for key in keys[-8:]:
+                s3.put_object(Bucket="rot", Key=key, Body=body_of(key))
+            time.sleep(REST_S)
+            self.stop(node)
+            self.zero_log(node, body_of(keys[-4]), length)
+            self.restart(node, ready=False)
+            self.wait_for("the node does not start", lambda: self.admin(node, "status").returncode == 0)
+            self.assertEqual([shard["shard"] for shard in self.status(node)["shards"] if "lost" in shard], [])
+            self.world.cluster.wait_ready()
+            self.expect(s3, keys)
+
     def test_a_hole_stops_one_shard(self):
         node = self.world.nodes[0]
         s3 = self.world.s3(0, retries=1, timeout=20)

@@ -393,6 +393,24 @@ TEST(RecoveredLogs, EntriesThatASnapshotReplacedDoNotReturnWithoutItsRecord) {
   }
 }
 
+TEST(RecoveredLogs, ATrustedKvMakesUpForAHoleUnlessItIsBehind) {
+  for (const uint64_t applied : {0U, 1U, 2U, 3U}) {
+    RecoveredLogs logs(
+        std::map<GroupId, RecoveredLogs::Base>{
+            {GroupId(1), {LogIndex(applied), Term(applied == 0 ? 0 : 1)}}},
+        kCache);
+    logs.trust_kv();
+    ASSERT_TRUE(logs.visit(record(1, 1, 1)).ok());
+    ASSERT_TRUE(logs.visit(record(1, 2, 1)).ok());
+    const auto reread = [](GroupId, LogIndex from, LogIndex) {
+      return Result<std::vector<wal::Record>>(std::vector{record(1, from.value(), 1)});
+    };
+    ASSERT_TRUE(logs.hole({"wal/x", 64, "why", {}, true, false}, reread).ok());
+    ASSERT_TRUE(logs.finish().ok());
+    EXPECT_EQ(logs.take(GroupId(1)).lost, applied < 2) << applied;
+  }
+}
+
 TEST(RecoveredLogs, AMalformedMarkIsCorrupt) {
   for (const std::string& data : {std::string("short"), std::string(9, 'x')}) {
     RecoveredLogs logs({GroupId(1)}, kCache);
