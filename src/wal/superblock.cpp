@@ -42,7 +42,7 @@ struct Payload {
   std::string bytes;
 };
 
-Payload encode_payload(const Superblock& s) {
+Payload encode_fields(const Superblock& s, bool with_places) {
   std::string bytes;
   Writer out(bytes);
   out.raw(as_view(s.cluster_id));
@@ -74,7 +74,7 @@ Payload encode_payload(const Superblock& s) {
     out.u8(static_cast<uint8_t>(loss.cause));
     out.u64(loss.known_term.value());
     out.u64(loss.known_index.value());
-    out.bytes(loss.where);
+    out.bytes(with_places ? std::string_view(loss.where) : std::string_view());
   }
   out.u8(s.kv_damaged ? 1 : 0);
   out.u8(s.loose ? 1 : 0);
@@ -94,6 +94,13 @@ Payload encode_payload(const Superblock& s) {
   if (s.enrollment.empty()) return {kSuperblockVersionWithRetired, std::move(bytes)};
   out.bytes(s.enrollment);
   return {kSuperblockVersionWithEnrollment, std::move(bytes)};
+}
+
+// The places of losses are only for people, and with many shards they are the largest part.
+Payload encode_payload(const Superblock& s) {
+  Payload whole = encode_fields(s, /*with_places=*/true);
+  if (whole.bytes.size() <= SuperblockStore::kCopyBytes - kHeaderBytes) return whole;
+  return encode_fields(s, /*with_places=*/false);
 }
 
 Result<Superblock> decode_payload(uint32_t version, std::string_view bytes) {

@@ -41,7 +41,7 @@ struct Loss {
   Cause cause = Cause::kTornTail;
   Term known_term;  // these two are the bound
   LogIndex known_index;
-  std::string where;  // for people: file and offset
+  std::string where;  // for people: file and offset. Not stored if the superblock is full
   bool operator==(const Loss&) const = default;
 };
 

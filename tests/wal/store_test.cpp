@@ -275,13 +275,18 @@ TEST(SuperblockFile, HasRoomForTheLossesOfAllShards) {
   EXPECT_TRUE(reopen(machine, [](SuperblockStore& store) {
                 Superblock next = store.get();
                 next.shard_table = std::string(21 * kShards, 'x');  // of five replicas each
+                next.enrollment = std::string((12 << 10) + 23 * kShards, 'x');  // of 128 nodes
                 next.runs.resize(Superblock::kRuns);
                 for (uint64_t i = 0; i < kShards; ++i) {
-                  next.losses[GroupId(i)].where =
-                      "wal/wal-0123456789abcdef.log at offset 1234567890";
-                  next.peers[NodeId(i % 100)].boot = i;
+                  next.losses[GroupId(i)] = {1, Loss::Cause::kSetAside, Term(2), LogIndex(3),
+                                             Loss::kSetAsideText};
+                  next.peers[NodeId(i % 128)].boot = i;
                 }
                 EXPECT_TRUE(store.update(next).ok());
+              }).ok());
+  EXPECT_TRUE(reopen(machine, [](SuperblockStore& store) {
+                EXPECT_EQ(store.get().losses.at(GroupId(kShards - 1)),
+                          (Loss{1, Loss::Cause::kSetAside, Term(2), LogIndex(3), ""}));
               }).ok());
 }
 

@@ -181,7 +181,7 @@ std::string LifeCycle::loss() const {
   if (core_.damage().mark == 0) return {};
   const auto& losses = services_.superblock.get().losses;
   const auto loss = losses.find(id_);
-  return loss == losses.end() ? "?" : loss->second.where;
+  return loss == losses.end() || loss->second.where.empty() ? "the log" : loss->second.where;
 }
 
 void LifeCycle::heal(uint64_t mark) {
