@@ -373,6 +373,8 @@ Plan draw_once(uint64_t seed, const Rng& root, Scenario asked, Allowed allowed) 
   draw_divergence(root.stream("diverge"), scenario, plan);
   draw_survivor(root.stream("survivor"), scenario, plan);
   draw_damage_all(root.stream("damage all"), scenario, plan);
+  if (wants(scenario, "rot") && scenario.fault_every_ms != 0)
+    plan.damaged_log = static_cast<uint32_t>(root.stream("damaged log").below(4));
   draw_stops(root.stream("stops"), scenario, plan);
   plan.scrub_kib = draw_scrub(root.stream("scrub"));
   draw_upgrades(root.stream("upgrades"), scenario, plan);

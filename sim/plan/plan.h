@@ -368,6 +368,9 @@ struct Plan {
   // Bits that are flipped in the key-value store of each node at the very end, before an operator
   // salvages the nodes (sim/faults/salvage_drill.h). At most 100.
   uint32_t damaged_bits = 0;
+  // What one node loses of its log at the very end (sim/faults/log_drill.h). 1: the last batch,
+  // 2: a batch's header and a record, 3: the record of a snapshot.
+  uint32_t damaged_log = 0;
   uint32_t ledger_steps = 0;  // see sim/workload/ledger/ledger_workload.h
   // Bit set: nodes that support only the feature level of an earlier release until they are
   // upgraded (old_release.h).

@@ -206,7 +206,7 @@ Status check_limits(const Plan& plan) {
       plan.old_disk <= plan.oracle && plan.budget <= 1 && plan.tight <= 1 && plan.reactors >= 1 &&
       plan.reactors <= kMaxReactors && plan.slow_clients <= plan.clients &&
       plan.transfers <= 10'000 && plan.revisions <= 10'000 && plan.curator_steps <= 500 &&
-      plan.comeback <= 1 && plan.damaged_bits <= 100 &&
+      plan.comeback <= 1 && plan.damaged_bits <= 100 && plan.damaged_log <= 3 &&
       (plan.survivor == 0 || (plan.survivor <= plan.nodes && plan.nodes <= 3)) && plan.names <= 1 &&
       plan.users <= 16 && plan.ledger_steps <= 500 && plan.model_steps <= 10'000 &&
       plan.operator_steps <= 10'000 && plan.tenant_steps <= 10'000 && plan.serial_steps <= 10'000 &&

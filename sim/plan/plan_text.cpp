@@ -237,7 +237,7 @@ struct PlanNumber {
   std::string_view name;
   uint32_t Plan::*field;
 };
-constexpr std::array<PlanNumber, 87> kPlanNumbers = {
+constexpr std::array<PlanNumber, 88> kPlanNumbers = {
     {{"nodes", &Plan::nodes},
      {"shards", &Plan::shards},
      {"buckets", &Plan::buckets},
@@ -298,6 +298,7 @@ constexpr std::array<PlanNumber, 87> kPlanNumbers = {
      {"comeback", &Plan::comeback},
      {"survivor", &Plan::survivor},
      {"damaged_bits", &Plan::damaged_bits},
+     {"damaged_log", &Plan::damaged_log},
      {"old_nodes", &Plan::old_nodes},
      {"older_levels", &Plan::older_levels},
      {"joiners", &Plan::joiners},

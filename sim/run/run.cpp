@@ -13,6 +13,7 @@
 #include "base/text/uri.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
+#include "sim/faults/log_drill.h"
 #include "sim/faults/salvage_drill.h"
 #include "sim/faults/uneven/space_drill.h"
 #include "sim/oracle/checkup.h"
@@ -415,6 +416,8 @@ class OneRun {
       answers();
     } else if (first_.hosts() != nullptr) {
       lose_a_host(first_.hosts()->expendable_host());
+    } else if (run_log_drill(*world_, plan_, cluster_, faults_)) {
+      answers();
     }
   }
 
