@@ -149,7 +149,12 @@ Result<std::monostate> Doctor::on(const api::GetReady& request) {
 
 Result<schema::Health> Doctor::on(const api::GetHealth& request) {
   const bool details = request.bundle;
-  const NodeViews views = gather({NodeId(), details});
+  NodeViews views = gather({NodeId(), details});
+  // The views are not of one instant, so a change of leaders or a move may fall between two.
+  if (has_unreported_outage(parts_.registry.get(), views)) {
+    parts_.runtime.sleep_for(kProbePause, &parts_.failed).ignore();
+    views = gather({NodeId(), details});
+  }
   Conditions conditions = cluster_conditions(parts_.registry.get(), views);
   // Otherwise the verdict is settled, and a survey might wait for shards that are down.
   if (is_healthy(conditions)) merge(conditions, check_remotes(parts_.monitor));

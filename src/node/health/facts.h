@@ -54,6 +54,8 @@ struct Facts {
   // Never null when the facts are judged. That of a running node changes at any wait.
   const placement::Registry* registry = nullptr;
   std::map<uint32_t, ReplicaFacts> replicas;  // by shard
+  // The shards in which the registry names it as a voter, and of which its new disk has nothing.
+  std::set<uint32_t> on_former_disk;
   MachineDrives machine;  // none unless the server was started on several directories
 
   // The start.

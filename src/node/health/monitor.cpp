@@ -162,6 +162,16 @@ void Monitor::add_replicas(Facts& out) const {
                                  group.core().members(),
                                  shard.level >= shard::kErasureCoding};
   }
+  const auto own = out.registry->nodes.find(out.self);
+  if (own == out.registry->nodes.end() || own->second.boot_range == 0) return;
+  // A replica that has just moved away keeps its log for as long as the registry names it.
+  for (const auto& [id, group] : parts_.replicas.groups()) {
+    const auto number = static_cast<uint32_t>(id.value());
+    if (!group->life().held() && group->core().last_index() == LogIndex() &&
+        out.registry->shards.at(number).voters.contains(out.self)) {
+      out.on_former_disk.insert(number);
+    }
+  }
 }
 
 void Monitor::add_peers(Facts& out) const {

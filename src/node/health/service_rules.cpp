@@ -90,11 +90,12 @@ placement::Nodes absent_voters(const Facts& facts, uint32_t shard) {
 // How many more voters a majority needs, of those that this node does not reach.
 size_t voters_short(const Facts& facts, uint32_t shard) {
   const auto own = facts.replicas.find(shard);
-  const bool set_aside = own != facts.replicas.end() && own->second.set_aside;
+  const bool cannot_vote =
+      own != facts.replicas.end() ? own->second.set_aside : facts.on_former_disk.contains(shard);
   const auto short_in = [&](const placement::Nodes& voters) -> size_t {
     if (voters.empty()) return 0;
     const auto present = static_cast<size_t>(std::ranges::count_if(voters, [&](NodeId node) {
-      return !facts.away.contains(node) && !(set_aside && node == facts.self);
+      return !facts.away.contains(node) && !(cannot_vote && node == facts.self);
     }));
     return raft::majority_of(voters.size()) - std::min(raft::majority_of(voters.size()), present);
   };
@@ -104,6 +105,7 @@ size_t voters_short(const Facts& facts, uint32_t shard) {
 
 // The voters whose disks are retired, if the others are no majority.
 placement::Nodes missed_disks(const Facts& facts, uint32_t shard) {
+  if (facts.on_former_disk.contains(shard)) return {facts.self};
   const raft::Membership members = members_of(facts, shard);
   placement::Nodes out;
   const auto remains = [&](NodeId node) {
@@ -182,8 +184,8 @@ class Outage {
     }
     if (!retired_.empty()) {
       return fmt::format(
-          "these are lost for good, but `drumlin admin replace {}` was interrupted: repeat it",
-          nodes_arguments(retired_));
+          "these are lost for good, but `drumlin admin replace {}` was interrupted: repeat it{}",
+          nodes_arguments(retired_), retired_.contains(facts_.self) ? " on another node" : "");
     }
     if (!removed_.empty()) {
       return fmt::format(

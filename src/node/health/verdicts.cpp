@@ -127,9 +127,50 @@ void compare_tls(const NodeViews& views, NodeView::Tls NodeView::*which, const F
   if (some_have_it && !condition.nodes.empty()) merge(out, {condition});
 }
 
-}  // namespace
+// Only a replica knows that its shard has no leader, so no node reports a shard that none holds.
+// `known`: the conditions of all nodes. If one was not checked, it may have any shard.
+Conditions unreported_outages(const placement::Registry& registry, const NodeViews& views,
+                              const Conditions& known) {
+  for (const char* const id : {"node_not_checked", "node_outdated", "starting", "shards_down"}) {
+    if (find(known, id) != nullptr) return {};
+  }
+  const std::vector<const LedShard*> leaders = leaders_in(views, registry.shards.size());
+  uint64_t unled = 0;
+  uint64_t unheld = 0;
+  placement::Nodes holders;
+  placement::Nodes former_voters;
+  for (uint32_t shard = 0; shard < leaders.size(); ++shard) {
+    if (leaders[shard] != nullptr) continue;
+    bool is_held = false;
+    for (const auto& [node, view] : views) {
+      // A release that does not report on TLS may not list its replicas either.
+      const bool is_unlisted = view.held.empty() && view.client_tls == NodeView::Tls::kUnknown;
+      if (!is_unlisted && !std::ranges::contains(view.held, shard)) continue;
+      is_held = true;
+      holders.insert(node);
+    }
+    ++(is_held ? unled : unheld);
+    if (!is_held) former_voters.insert_range(registry.shards[shard].voters);
+  }
+  if (unheld > 0) {
+    return {{{counted(unheld, "shard has", "shards have") + " no replica on any node",
+              "requests for their keys get 503, and so do listings that include them",
+              fmt::format("if `drumlin admin replace {}` was interrupted, repeat it on another "
+                          "node. Otherwise check the data directories of these nodes",
+                          nodes_arguments(former_voters))},
+             "shards_down",
+             Severity::kCritical,
+             former_voters}};
+  }
+  if (unled == 0 || !is_healthy(known)) return {};
+  return {{{"no leader has reported on " + counted(unled, "shard", "shards"),
+            "requests may wait briefly", "ask again in a few seconds"},
+           "copies_not_counted",
+           Severity::kWarning,
+           holders}};
+}
 
-Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views) {
+Conditions conditions_of_nodes(const placement::Registry& registry, const NodeViews& views) {
   Conditions out;
   for (const auto& [node, view] : views)
     merge(out, view.conditions);
@@ -162,6 +203,18 @@ Conditions cluster_conditions(const placement::Registry& registry, const NodeVie
     }
   }
   return out;
+}
+
+}  // namespace
+
+Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views) {
+  Conditions out = conditions_of_nodes(registry, views);
+  merge(out, unreported_outages(registry, views, out));
+  return out;
+}
+
+bool has_unreported_outage(const placement::Registry& registry, const NodeViews& views) {
+  return !unreported_outages(registry, views, conditions_of_nodes(registry, views)).empty();
 }
 
 Conditions take_consequences(Conditions& conditions) {

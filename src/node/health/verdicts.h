@@ -9,8 +9,11 @@
 
 namespace drumlin::node::health {
 
-// The conditions of all nodes, and one for each node that could not be checked.
+// The conditions of all nodes, one for each node that could not be checked, and one for shards
+// without a leader that no node reports.
 Conditions cluster_conditions(const placement::Registry& registry, const NodeViews& views);
+// Whether there is one of the last kind.
+bool has_unreported_outage(const placement::Registry& registry, const NodeViews& views);
 
 // Removes the warnings that go with nodes that cannot be reached, and have no other remedy. Returns
 // one for each id, with a cause that fits all of its nodes, and no effect or next step.

@@ -489,6 +489,18 @@ TEST(HealthRules, AnOutageAdvisesARecoveryIfALogNamesARemovedVoter) {
   EXPECT_PRED2(says, node.condition("catalogue_down").next, "admin recover --shard 0`");
 }
 
+TEST(HealthRules, ANewDiskNamesTheShardsThatOnlyTheFormerOneHad) {
+  WellNode node;
+  node.facts.replicas.erase(1);
+  node.facts.on_former_disk = {1};
+  EXPECT_EQ(node.found(), "") << "the other two voters are a majority";
+  node.registry.shards[1].voters = ids({1});
+  EXPECT_PRED2(says, node.condition("shards_down").next, "replace 1` was interrupted");
+  EXPECT_FALSE(node.condition("shards_down").not_ready);
+  node.facts.on_former_disk.clear();
+  EXPECT_EQ(node.found(), "") << "the registry has not heard of a move yet";
+}
+
 TEST(HealthRules, AVerificationIsHealthyOnlyIfItFoundAndSkippedNothing) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"damaged":2,"mended":2,"wrong":"","damaged_objects":[],"orphaned_bodies":3})", ""},

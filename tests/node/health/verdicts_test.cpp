@@ -248,6 +248,21 @@ TEST(ClusterConditions, ANodeThatWasNotCheckedIsNotHealthy) {
   EXPECT_FALSE(is_healthy(conditions));
 }
 
+TEST(ClusterConditions, AShardThatNoNodeLeadsIsNotHealthy) {
+  WellCluster cluster(6);
+  for (auto& [node, view] : cluster.views)
+    view.held = {0};
+  cluster.view(4).led.clear();
+  const auto first = [&] { return cluster_conditions(cluster.registry, cluster.views).at(0); };
+  EXPECT_EQ(first().id, "shards_down");
+  EXPECT_PRED2(says, first().next, "`drumlin admin replace 4 5 6`");
+  cluster.view(5).held = {3};
+  EXPECT_EQ(first().id, "copies_not_counted");
+  cluster.views.erase(NodeId(5));
+  EXPECT_EQ(first().id, "node_not_checked");
+  EXPECT_FALSE(has_unreported_outage(cluster.registry, cluster.views));
+}
+
 TEST(ClusterConditions, NameTheNodesWithoutTlsIfOthersHaveIt) {
   using Tls = NodeView::Tls;
   for (const auto which : {&NodeView::client_tls, &NodeView::peer_tls}) {
