@@ -68,6 +68,8 @@ class Agreement {
   std::optional<uint32_t> level_of(NodeId node) const;
   // Describes settings that differ from those of most nodes. Empty: no known difference.
   std::string differs() const;
+  // The same if at least as many nodes share another value. After a tie either side may be wrong.
+  std::string differs_from_as_many() const { return differs_from(0); }
   // The nodes with other values of auth.strict, auth.own_keys or auth.account_id. These are changed
   // node by node, so a difference must not keep a node from serving.
   std::set<NodeId> with_other_access_settings() const;

@@ -76,6 +76,7 @@ struct Facts {
   bool catalogue_answers = true;
   std::string catalogue_copy_problem;  // as CatalogueCopy::why_outdated()
   std::string settings_differ;         // as Agreement::differs()
+  bool settings_tie = false;           // it is differs_from_as_many() instead
   std::set<NodeId> other_access;       // as Agreement::with_other_access_settings()
   std::set<NodeId> other_key_ring;     // as Agreement::with_other_key_ring()
   Duration clock_ahead{};              // of the median of all clocks

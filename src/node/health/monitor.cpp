@@ -187,6 +187,10 @@ void Monitor::add_peers(Facts& out) const {
   out.catalogue_answers = catalogue_answers_;
   out.catalogue_copy_problem = parts_.catalogue_copy.why_outdated();
   out.settings_differ = parts_.agreement.differs();
+  if (out.settings_differ.empty()) {
+    out.settings_differ = parts_.agreement.differs_from_as_many();
+    out.settings_tie = !out.settings_differ.empty();
+  }
   out.other_access = parts_.agreement.with_other_access_settings();
   out.other_key_ring = parts_.agreement.with_other_key_ring();
   out.cluster_secret = parts_.agreement.cluster_secret_change();

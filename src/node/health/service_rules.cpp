@@ -275,7 +275,10 @@ void settings_differ(const Facts& facts, Findings& out) {
   out.push_back({facts.settings_differ,
                  "this node refuses requests that the others accept, and may accept some that they "
                  "refuse, such as those with a retired key of root",
-                 "correct the setting, and restart this node", kNotReady});
+                 facts.settings_tie
+                     ? "correct the setting where it is wrong, and restart those nodes"
+                     : "correct the setting, and restart this node",
+                 !facts.settings_tie});
 }
 
 std::string nodes_text(const std::set<NodeId>& set) {

@@ -137,6 +137,17 @@ class Doctor(WithHealth):
 
 
 class BadDays(WithHealth):
+    def test_two_nodes_with_different_regions(self) -> None:
+        self.start(World(2, FEW_SHARDS))
+        one, two = self.world.nodes
+        self.stop(two)
+        config = pathlib.Path(two.config)
+        config.write_text(config.read_text().replace("[node]\n", '[node]\nregion = "eu-north-1"\n'))
+        self.start_again(two)
+        wait_until("both report it", lambda: all("settings_differ" in conditions(node) for node in (one, two)))
+        self.assertTrue(one.ready() and two.ready())
+        self.done()
+
     def test_an_audit_file_that_cannot_be_written(self) -> None:
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         logs = directory / "logs"

@@ -81,6 +81,8 @@ std::vector<RuleCase> cases_of_states() {
       {"node_unreachable", kReady, [](N n) { n.lose({3}), n.facts.long_away = ids({3}); }},
       {"disk_hangs", kUnready, [](N n) { n.facts.hanging_disk = "/data"; }},
       {"settings_differ", kUnready, [](N n) { n.facts.settings_differ = "region"; }},
+      {"settings_differ", kReady,
+       [](N n) { n.facts.settings_differ = "region", n.facts.settings_tie = true; }},
       {"audit_file_failing", kUnready, [](N n) { n.facts.audit_refuses = true; }},
       {"audit_entries_at_risk", kReady, [](N n) { n.facts.audit_error = "full"; }},
       {"setup_pending", kUnready, [](N n) { n.facts.setup_pending = ""; }},
