@@ -415,7 +415,7 @@ void upgrade_pending(const Facts& facts, Findings& out) {
   uint64_t below = 0;
   std::map<std::string, uint64_t> migrations;
   for (const auto& [shard, own] : facts.replicas) {
-    if (own.below_level) ++below;
+    if (own.level_held_back) ++below;
     if (!own.migration.empty()) ++migrations[own.migration];
   }
   if (below > 0 && facts.disk_admitted) {
@@ -424,7 +424,7 @@ void upgrade_pending(const Facts& facts, Findings& out) {
              "{} shards wait with the newest features until all their nodes run this release",
              below),
          "those features are refused",
-         "upgrade the other nodes, or remove their setting cluster.features"});
+         "start and upgrade the other nodes, or remove their setting cluster.features"});
   }
   if (facts.feature_limit) {
     out.push_back({fmt::format("the setting cluster.features holds the feature level at {}",

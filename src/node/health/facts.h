@@ -36,6 +36,7 @@ struct ReplicaFacts {
   bool set_aside = false;          // as LifeCycle::set_aside()
   raft::Membership members = {};   // by its own log
   bool may_have_fragments = true;  // its feature level allows coding
+  bool level_held_back = false;  // it is `below_level` because of a member that is older, or may be
 };
 
 // A data drive.

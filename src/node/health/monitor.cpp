@@ -24,6 +24,20 @@ Duration election_timeout(const Config& config) {
   return kWatchInterval + 2 * config.timers.tick * config.timers.election_ticks_max;
 }
 
+// A replica has a low level also before it has applied its log, as after a crash. Only a leader
+// that has applied it can tell that the shard waits for a member which does not answer.
+bool is_level_held_back(const replica::ReplicaSet& replicas, replica::Group& group,
+                        uint32_t level) {
+  if (group.applier().level() >= level) return false;
+  const raft::Raft& core = group.core();
+  const bool is_current = core.role() == raft::Role::kLeader && !core.state_lost() &&
+                          group.applier().applied_term() == core.term();
+  return std::ranges::any_of(core.members().all(), [&](NodeId node) {
+    const std::optional<uint32_t> served = replicas.level_of(node);
+    return served ? *served < level : is_current;
+  });
+}
+
 }  // namespace
 
 bool Monitor::is_away(NodeId node) const {
@@ -152,15 +166,17 @@ void Monitor::become_ready() {
 void Monitor::add_replicas(Facts& out) const {
   for (replica::ShardStatus& shard : parts_.replicas.status()) {
     replica::Group& group = *parts_.replicas.group(shard.shard);
-    out.replicas[shard.shard] = {shard.leader,
-                                 shard.down,
-                                 std::move(shard.loss),
-                                 shard.copies,
-                                 shard.level < parts_.config.feature_level,
-                                 std::move(shard.migration),
-                                 group.life().set_aside(),
-                                 group.core().members(),
-                                 shard.level >= shard::kErasureCoding};
+    out.replicas[shard.shard] = {
+        shard.leader,
+        shard.down,
+        std::move(shard.loss),
+        shard.copies,
+        shard.level < parts_.config.feature_level,
+        std::move(shard.migration),
+        group.life().set_aside(),
+        group.core().members(),
+        shard.level >= shard::kErasureCoding,
+        is_level_held_back(parts_.replicas, group, parts_.config.feature_level)};
   }
   const auto own = out.registry->nodes.find(out.self);
   if (own == out.registry->nodes.end() || own->second.boot_range == 0) return;

@@ -137,6 +137,16 @@ class Doctor(WithHealth):
 
 
 class BadDays(WithHealth):
+    def test_a_node_that_has_not_applied_its_log_asks_for_no_upgrade(self) -> None:
+        self.start(World(3, FEW_SHARDS))
+        one = self.world.nodes[0]
+        for node in self.world.nodes:
+            node.kill()
+        one.start()
+        wait_until("shards are down", lambda: "shards_down" in conditions(one))
+        self.assertNotIn("upgrade_pending", conditions(one))
+        self.done()
+
     def test_two_nodes_with_different_regions(self) -> None:
         self.start(World(2, FEW_SHARDS))
         one, two = self.world.nodes

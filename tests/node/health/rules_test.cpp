@@ -121,7 +121,8 @@ std::vector<RuleCase> cases_of_states() {
        [](N n) {
          n.facts.clock_step = {{-10min, std::nullopt}};
        }},
-      {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
+      {"upgrade_pending", kHealthy, [](N n) { n.facts.replicas[1].level_held_back = true; }},
+      {"", kHealthy, [](N n) { n.facts.replicas[1].below_level = true; }},
       {"upgrade_pending", kHealthy, [](N n) { n.facts.feature_limit = 23; }},
       {"backup_stale", kHealthy, [](N n) { n.facts.backup_lag = 100h; }},
       {"few_copies", kHealthy, [](N n) { n.registry.factor = 1; }},
