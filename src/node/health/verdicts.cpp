@@ -22,14 +22,18 @@ constexpr Consequence kConsequences[] = {
     {"node_not_checked", "what cannot be reached was not checked"},
 };
 
+bool is_absence_of(const Condition& condition, NodeId node) {
+  return condition.id == "node_unreachable" &&
+         condition.cause.starts_with(fmt::format("node {} ", node.value()));
+}
+
 // A node that hangs is not checked either, and one that misses no node has other reasons.
 bool is_explained(const Condition& condition, const Conditions& all) {
   return std::ranges::all_of(condition.nodes, [&](NodeId node) {
     return std::ranges::any_of(all, [&](const Condition& each) {
       if (each.id != "node_unreachable") return false;
-      return condition.id == "node_not_checked"
-                 ? each.cause.starts_with(fmt::format("node {} ", node.value()))
-                 : each.nodes.contains(node);
+      return condition.id == "node_not_checked" ? is_absence_of(each, node)
+                                                : each.nodes.contains(node);
     });
   });
 }
@@ -67,12 +71,29 @@ bool lacks_bodies_of(const NodeView& voter, const NodeView& other, uint32_t shar
   return own.count > theirs.count || std::ranges::any_of(own.first, is_usable_there);
 }
 
+bool misses(const NodeViews& views, NodeId node, NodeId other) {
+  return std::ranges::any_of(views.at(node).conditions,
+                             [other](const Condition& each) { return is_absence_of(each, other); });
+}
+
+// Whether one of `voters` could lead: it and those that it is connected with are a majority.
+bool have_a_leader(const NodeViews& views, const raft::Membership& members,
+                   const raft::Nodes& voters) {
+  return std::ranges::any_of(voters, [&](NodeId leader) {
+    return members.has_quorum([&](NodeId voter) {
+      return voters.contains(voter) && !misses(views, leader, voter) &&
+             !misses(views, voter, leader);
+    });
+  });
+}
+
 // Why a voter would not help to serve the shard without the node `stopping`. Empty: it would.
 std::string_view why_no_help(const NodeViews& views, const LedShard& shard, NodeId voter,
                              NodeId stopping) {
   const auto view = views.find(voter);
   if (view == views.end()) return "does not answer";
   if (view->second.stopping) return "is stopping";
+  if (find(view->second.conditions, "disk_hangs") != nullptr) return "has a disk that hangs";
   if (view->second.refuses_entries) return "has a full disk";
   // If large bodies are refused already, the restart that makes room must not wait.
   if (view->second.short_for_bodies &&
@@ -262,8 +283,12 @@ StopVerdict judge_stop(const placement::Registry& registry, const NodeViews& vie
     const auto helps = [&](NodeId voter) {
       return voter != node && why_no_help(views, *shard, voter, node).empty();
     };
-    if (shard->members.has_quorum(helps)) continue;
+    raft::Nodes helpers = shard->members.all();
+    std::erase_if(helpers,
+                  [&](NodeId each) { return !shard->members.votes(each) || !helps(each); });
+    if (have_a_leader(views, shard->members, helpers)) continue;
     ++endangered;
+    if (shard->members.has_quorum(helps)) causes["is cut off from other voters"].merge(helpers);
     for (const NodeId voter : shard->members.all()) {
       if (voter != node && shard->members.votes(voter) && !helps(voter))
         causes[why_no_help(views, *shard, voter, node)].insert(voter);

@@ -149,6 +149,21 @@ TEST(CanStop, OnlyIfEachShardKeepsAMajorityThatHasCaughtUp) {
   }
 }
 
+TEST(CanStop, NotIfTheOtherVotersCannotWorkTogether) {
+  const auto obstacles = [](const std::function<void(Facts&)>& change_node_3) {
+    WellCluster cluster(3);
+    Facts facts;
+    facts.self = NodeId(3);
+    facts.registry = &cluster.registry;
+    change_node_3(facts);
+    cluster.view(3).conditions = judge(facts);
+    return judge_stop(cluster.registry, cluster.views, NodeId(2)).obstacles;
+  };
+  EXPECT_PRED2(says, obstacles([](Facts& f) { f.hanging_disk = "/data"; }).at(0), "hangs");
+  EXPECT_PRED2(says, obstacles([](Facts& f) { f.away = ids({1}); }).at(0), "node 3 is cut off");
+  EXPECT_TRUE(obstacles([](Facts& f) { f.away = ids({2}); }).empty());
+}
+
 TEST(CanStop, NotWhileTheNodeMayHaveABodyThatTheOthersHaveGivenUp) {
   const auto numbers = [](uint64_t from, uint64_t count) {
     UnusableBodies out{count};
