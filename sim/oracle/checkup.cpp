@@ -221,6 +221,13 @@ class Examination {
         plan_.has_hosts() && plan_.hosts_among(registry.active()) < registry.copies();
     may("moves_stuck", some_leave || some_away || lacks_hosts);
     may("catalogue_copies_missing", some_away);
+    const size_t placed = registry.shards.at(0).target.all().size();
+    may("catalogue_copies_unplaced",
+        placed >= registry.copies() && placed < registry.catalogue_copies());
+    may("fragments_moving", truth_.count([this](const Shard& each) {
+      return is_led(each) && (!each.bodies || std::ranges::any_of(each.bodies->stripes.sets,
+                                                                  &shard::StripeSet::moving));
+    }) > 0);
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
     const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {

@@ -211,6 +211,19 @@ void catalogue_copies_missing(const Facts& facts, Findings& out) {
        next_for_absent_nodes(facts, "keep all nodes running while the copies are filled")});
 }
 
+// Only a notice, because shard 0 has as many copies as the operator has asked for.
+void catalogue_copies_unplaced(const Facts& facts, Findings& out) {
+  const placement::Registry& registry = *facts.registry;
+  if (registry.version == 0 || registry.is_fixed() || registry.backlog.moves > 0) return;
+  const size_t placed = registry.shards.at(0).target.all().size();
+  if (placed < registry.copies() || placed >= registry.catalogue_copies()) return;
+  out.push_back({fmt::format("shard 0, the catalogue, has a place for {} of its {} copies", placed,
+                             registry.catalogue_copies()),
+                 "none, but it survives fewer failures",
+                 "each copy needs a node that is up and below 85 % full, and all nodes must run "
+                 "one release"});
+}
+
 void copies_not_counted(const Facts& facts, Findings& out) {
   const auto shards = std::ranges::count_if(facts.replicas, [&](const auto& each) {
     const ReplicaFacts& own = each.second;
@@ -451,6 +464,7 @@ constexpr Rule kClusterRules[] = {
     {"zones_ignored", Severity::kWarning, zones_ignored},
     {"moving", Severity::kNotice, moving},
     {"node_drained", Severity::kNotice, node_drained},
+    {"catalogue_copies_unplaced", Severity::kNotice, catalogue_copies_unplaced},
     {"upgrade_pending", Severity::kNotice, upgrade_pending},
     {"few_copies", Severity::kNotice, few_copies},
     {"two_zones", Severity::kNotice, two_zones},

@@ -330,6 +330,15 @@ void coding_blocked(const Facts& facts, Findings& out) {
                  "`drumlin admin coding` shows the backlog"});
 }
 
+void fragments_moving(const Facts& facts, Findings& out) {
+  if (facts.coding.moving_slots == 0) return;
+  out.push_back(
+      {counted(facts.coding.moving_slots, "slot of fragments moves", "slots of fragments move") +
+           " to other nodes" + scope_of_counts(facts),
+       "none, but until then one host or zone may have too many fragments of a body",
+       "keep all nodes running; `drumlin admin coding` shows the progress"});
+}
+
 void fragments_not_counted(const Facts& facts, Findings& out) {
   if (facts.registry->coding.changes == 0) return;
   const auto led =
@@ -365,6 +374,7 @@ constexpr Rule kStorageRules[] = {
     {"drives_nearly_full", Severity::kWarning, drives_nearly_full},
     {"strays_unconfirmed", Severity::kNotice, strays_unconfirmed},
     {"coding_blocked", Severity::kNotice, coding_blocked},
+    {"fragments_moving", Severity::kNotice, fragments_moving},
     {"drives_share_file_system", Severity::kNotice, drives_share_file_system},
     {"drives_get_only_fragments", Severity::kNotice, drives_get_only_fragments},
 };

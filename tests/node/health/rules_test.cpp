@@ -167,6 +167,8 @@ std::vector<RuleCase> cases_of_storage() {
          n.registry.shards[0].target.learners = ids({4, 5});
          n.facts.replicas[0] = {n.facts.self, false, "", 3};
        }},
+      {"catalogue_copies_unplaced", kHealthy,
+       [](N n) { n.registry.nodes[NodeId(4)] = n.registry.nodes[NodeId(5)] = {}; }},
       {"store_set_aside", kReady, [](N n) { n.facts.damaged_store = "why"; }},
       {"bodies_missing", kReady, [](N n) { n.facts.bodies_given_up = 1; }},
       {"bodies_on_absent_drive", kReady, [](N n) { n.facts.bodies_on_absent_drives = 1; }},
@@ -200,6 +202,7 @@ std::vector<RuleCase> cases_of_storage() {
        [](N n) { n.facts.coding.degraded_bodies = n.facts.coding.unreadable_bodies = 1; }},
       {"coding_degraded", kReady, [](N n) { n.facts.coding.degraded_bodies = 1; }},
       {"coding_blocked", kHealthy, [](N n) { n.facts.coding.problem = "why"; }},
+      {"fragments_moving", kHealthy, [](N n) { n.facts.coding.moving_slots = 1; }},
       {"fragments_not_counted", kReady, [](N n) { n.registry.coding.changes = 1; }},
   };
 }

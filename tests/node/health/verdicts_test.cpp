@@ -36,7 +36,8 @@ struct WellCluster {
 
 TEST(ClusterConditions, OnlyWhatAnUnreachableNodeExplainsIsItsConsequence) {
   WellCluster cluster(6);
-  cluster.views.erase(NodeId(5));  // it hangs
+  cluster.registry.balance = placement::Registry::Balance::kFixed;  // shard 0 keeps three voters
+  cluster.views.erase(NodeId(5));                                   // it hangs
   cluster.views.erase(NodeId(6));
   for (uint64_t node = 1; node <= 3; ++node) {
     Facts facts;
