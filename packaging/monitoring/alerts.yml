@@ -60,6 +60,16 @@ groups:
             New bodies keep their whole copies, which take more space. "drumlin admin coding" says why.
             See docs/CAPACITY.md#conversion.
 
+      - alert: DrumlinPackingBlocked
+        expr: max by (job) (drumlin_condition{id="packing_blocked"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "packs of {{ $labels.job }} cannot be written"
+          description: >-
+            Small objects stay on the system drives, which may fill. "drumlin admin packing" says why.
+            See docs/CAPACITY.md#when-objects-are-packed.
+
       - alert: DrumlinCodingFallsBehind
         # Steady uploads leave a steady backlog, of the bodies that are too young.
         expr: >-

@@ -139,6 +139,15 @@ class Examination {
 
   NodeId self() const { return NodeId(node_); }
   bool is_led(const Shard& shard) const { return shard.leader == self(); }
+  // Whether a node or a drive may be unable to give or to take a body.
+  bool may_hinder_bodies() const {
+    return !truth_.away().empty() || plan_.oracle + plan_.final_repair > 0 ||
+           std::ranges::any_of(truth_.up(), [this](NodeId id) {
+             const auto node = static_cast<uint32_t>(id.value());
+             return plan_.setup_of(node).drive_kib != 0 ||
+                    cluster_.machine(node).drives().ever_troubled();
+           });
+  }
 
   // Null, and a difference, unless the answer is 200.
   std::optional<std::string> fetch(const std::string& target) {
@@ -230,6 +239,7 @@ class Examination {
     }) > 0);
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
+    may("packing_blocked", registry.packing.on && may_hinder_bodies());
     const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {
       return cluster_.config(static_cast<uint32_t>(each.first.value())).feature_level <
              cluster_.config(node_).feature_level;

@@ -121,6 +121,10 @@ PackingReport ReplicaSet::packing_report() const {
   return packer_ == nullptr ? PackingReport() : packer_->report();
 }
 
+PackingBlockage ReplicaSet::packing_blockage() const {
+  return packer_ == nullptr ? PackingBlockage() : packer_->oldest_blockage();
+}
+
 void ReplicaSet::start_files() {
   drives::BodyFiles& files = *services_.files;
   coder_ = std::make_unique<Coder>(services_, groups_, requests_, space_, chunks_, collector_,

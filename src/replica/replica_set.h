@@ -179,6 +179,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   // Of the shards that this node leads.
   CodingReport coding_report() const;
   PackingReport packing_report() const;
+  PackingBlockage packing_blockage() const;
   void refresh_coding_report();  // as Coder::refresh_epochs()
   // The shards of which this node may have copies or fragments that their holders lack.
   size_t shards_with_unproven_files() const;

@@ -112,6 +112,8 @@ struct Facts {
   replica::FaultyFiles files;      // as Repair::faulty_files()
   replica::CodingReport coding;    // of the shards that this node leads,
   bool coding_of_cluster = false;  // or of all
+  std::string packing_problem;     // as ReplicaSet::packing_blockage()
+  Duration packing_blocked_for{};
 
   // Services.
   std::string audit_error;                   // of the last write of the audit file

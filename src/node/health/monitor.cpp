@@ -257,6 +257,11 @@ void Monitor::add_storage(Facts& out) const {
   out.has_unrepairable = replicas.repair().has_unrepairable();
   out.files = replicas.repair().faulty_files();
   out.coding = replicas.coding_report();
+  if (const replica::PackingBlockage packing = replicas.packing_blockage();
+      packing.since != kNever) {
+    out.packing_problem = packing.why;
+    out.packing_blocked_for = parts_.runtime.clock().now() - packing.since;
+  }
 }
 
 void Monitor::add_services(Facts& out) const {

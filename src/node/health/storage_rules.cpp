@@ -14,6 +14,7 @@ using DriveState = drives::DriveEntry::State;
 using SpaceLevel = replica::Space::Level;
 
 constexpr size_t kNamedShards = 8;
+constexpr Duration kLongPackingBlockage = 5min;  // longer than the restart of a node
 
 bool is_nearly_full(const DiskSpace& space) {
   return space.free_bytes < space.total_bytes / 10;
@@ -330,6 +331,13 @@ void coding_blocked(const Facts& facts, Findings& out) {
                  "`drumlin admin coding` shows the backlog"});
 }
 
+void packing_blocked(const Facts& facts, Findings& out) {
+  if (!facts.packs || facts.packing_blocked_for < kLongPackingBlockage) return;
+  out.push_back({"packs cannot be written: " + facts.packing_problem,
+                 "none, but small objects stay on the system drives, and waste stays in packs",
+                 "remove that cause; `drumlin admin packing` shows what waits"});
+}
+
 void fragments_moving(const Facts& facts, Findings& out) {
   if (facts.coding.moving_slots == 0) return;
   out.push_back(
@@ -375,6 +383,7 @@ constexpr Rule kStorageRules[] = {
     {"strays_unconfirmed", Severity::kNotice, strays_unconfirmed},
     {"coding_blocked", Severity::kNotice, coding_blocked},
     {"fragments_moving", Severity::kNotice, fragments_moving},
+    {"packing_blocked", Severity::kNotice, packing_blocked},
     {"drives_share_file_system", Severity::kNotice, drives_share_file_system},
     {"drives_get_only_fragments", Severity::kNotice, drives_get_only_fragments},
 };

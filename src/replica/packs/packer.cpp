@@ -140,4 +140,14 @@ PackingReport Packer::report() const {
   return out;
 }
 
+PackingBlockage Packer::oldest_blockage() const {
+  PackingBlockage out;
+  for (const auto& [id, shard] : shards_) {
+    if (shard.packer != nullptr && shard.packer->leads() &&
+        shard.packer->blockage().since < out.since)
+      out = shard.packer->blockage();
+  }
+  return out;
+}
+
 }  // namespace drumlin::replica

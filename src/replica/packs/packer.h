@@ -33,8 +33,9 @@ class Packer {
 
   // Starts the fibers.
   void start();
-  // Of the shards that this node leads. Does not yield.
+  // Of the shards that this node leads. These do not yield.
   PackingReport report() const;
+  PackingBlockage oldest_blockage() const;
 
  private:
   struct Shard {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/time.h"
 #include "shard/packs/totals.h"
 
 namespace drumlin::replica {
@@ -32,6 +33,12 @@ struct PackingReport {
     if (problem.empty()) problem = other.problem;
   }
   void fields(auto& a) { a(shards, unscanned, requested, totals, problem); }
+};
+
+// Steps of packing fail, and no pack was written since the first of them.
+struct PackingBlockage {
+  Instant since = kNever;  // kNever: packing is not blocked
+  std::string why = {};    // the last failure
 };
 
 }  // namespace drumlin::replica

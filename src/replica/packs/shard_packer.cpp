@@ -76,6 +76,7 @@ bool ShardPacker::may_have_sources(const Conditions& conditions) const {
 
 bool ShardPacker::has_work(const Conditions& conditions) const {
   if (!leads() || now() < retry_at_) return false;
+  if (blockage_.since != kNever) return true;  // only a step finds out that the work has gone
   return !packing_ || has_new_request() || may_scan() || now() >= skipped_until_ ||
          may_have_bodies(conditions) || may_have_sources(conditions);
 }
@@ -98,6 +99,7 @@ void ShardPacker::step(const Conditions& conditions) {
   failure_ = done.is(Code::kNotLeader) ? "" : done.message();
   if (done.ok()) return;
   services_.runtime.probe("packs.step_failed");
+  if (!failure_.empty()) blockage_ = {std::min(blockage_.since, now()), failure_};
   forget_looks();
   retry_at_ = now() + (conditions.pressed_bytes ? kAfterFailedUrgentPack : kAfterFailedPack);
 }
@@ -143,6 +145,7 @@ Status ShardPacker::work(const Conditions& conditions) {
     if (packed) return {};
   }
   if (!sources.empty()) return repack(sources);
+  blockage_ = {};
   return may_scan() ? scan() : Status();
 }
 
@@ -298,6 +301,7 @@ Status ShardPacker::write_pack(
     if (delay > 0ms) services_.runtime.sleep_for(delay, &parts_.stop).ignore();
     DRUMLIN_TRY(propose(std::move(pack)));
     is_kept = true;
+    blockage_ = {};
     repacks ? services_.runtime.probe("packs.repacked") : services_.runtime.probe("packs.kept");
     (repacks ? parts_.repacked : parts_.packed).Increment(static_cast<double>(bytes));
     return {};

@@ -50,6 +50,7 @@ class ShardPacker {
   bool leads() const;
   bool has_work(const Conditions& conditions) const;
   PackingReport report() const;
+  const PackingBlockage& blockage() const { return blockage_; }
 
   // Yields.
   void step(const Conditions& conditions);
@@ -105,6 +106,7 @@ class ShardPacker {
   bool repacked_last_ = false;
   Instant retry_at_{};
   std::string failure_;  // of the last step
+  PackingBlockage blockage_;
 };
 
 }  // namespace drumlin::replica

@@ -203,6 +203,9 @@ std::vector<RuleCase> cases_of_storage() {
       {"coding_degraded", kReady, [](N n) { n.facts.coding.degraded_bodies = 1; }},
       {"coding_blocked", kHealthy, [](N n) { n.facts.coding.problem = "why"; }},
       {"fragments_moving", kHealthy, [](N n) { n.facts.coding.moving_slots = 1; }},
+      {"packing_blocked", kHealthy,
+       [](N n) { n.facts.packs = true, n.facts.packing_blocked_for = 5min; }},
+      {"", kHealthy, [](N n) { n.facts.packs = true, n.facts.packing_blocked_for = 1min; }},
       {"fragments_not_counted", kReady, [](N n) { n.registry.coding.changes = 1; }},
   };
 }
