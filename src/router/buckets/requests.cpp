@@ -30,8 +30,10 @@ Result<Done> BucketRequests::on(store::CheckBucket& request, const Call& call) {
 
 Result<Done> BucketRequests::on(store::CreateBucket& request, const Call& call) {
   // Any node may complete the creation, and an earlier release would leave out the versioning.
-  if (!request.settings.empty() && !levels_.all_serve(shard::kFirstSettings))
+  if (!request.settings.empty() &&
+      !levels_.all_serve_or_have_reached(shard::kFirstSettings, shards_.shards())) {
     return Status(Code::kUnsupported, "not all nodes are known to create a bucket with settings");
+  }
   DRUMLIN_TRY(buckets_.create(request.bucket, call, request.partitions, request.only_new,
                               request.settings));
   return Done{};
