@@ -139,6 +139,17 @@ class Examination {
 
   NodeId self() const { return NodeId(node_); }
   bool is_led(const Shard& shard) const { return shard.leader == self(); }
+  // Null: the node does not take part.
+  replica::ReplicaSet* replicas_on(NodeId id) const {
+    const auto node = static_cast<uint32_t>(id.value());
+    return cluster_.takes_part(node) ? &*cluster_.node(node)->parts().replicas : nullptr;
+  }
+  // The simulator's own reads count too, and a slow scrub may not halt the node during a run.
+  bool has_met_damaged_rows(NodeId id) const {
+    const auto node = static_cast<uint32_t>(id.value());
+    return cluster_.takes_part(node) &&
+           !cluster_.node(node)->parts().services->kv.upkeep().damage().ok();
+  }
   // Whether a node or a drive may be unable to give or to take a body.
   bool may_hinder_bodies() const {
     return !truth_.away().empty() || plan_.oracle + plan_.final_repair > 0 ||
@@ -240,6 +251,7 @@ class Examination {
     may("strays_unconfirmed", some_away);
     may("coding_blocked", registry.coding.changes != 0);
     may("packing_blocked", registry.packing.on && may_hinder_bodies());
+    must("store_damaged", has_met_damaged_rows(self()));
     const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {
       return cluster_.config(static_cast<uint32_t>(each.first.value())).feature_level <
              cluster_.config(node_).feature_level;
@@ -382,7 +394,9 @@ class Examination {
     // A node without room for large bodies does not count.
     const bool all_have_room =
         std::ranges::count(plan_.setups, 0U, &NodeSetup::drive_kib) == std::ssize(plan_.setups);
-    if (!is_safe || all_have_room)
+    const bool all_are_sound =
+        std::ranges::none_of(truth_.up(), [this](NodeId id) { return has_met_damaged_rows(id); });
+    if (!is_safe || (all_have_room && all_are_sound))
       expect(boost::json::serialize(verdict), verdict.at("can_stop"), is_safe);
   }
 

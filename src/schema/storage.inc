@@ -100,7 +100,10 @@ ANSWER(Verification, "",
   ADDED(Strings, damaged_objects, "Those that could not be repaired.")
   OPTIONAL(Strings, missing_files,
     "The first files of bodies that are missing here, or shorter than their contents.")
-  OPTIONAL(Strings, unreadable_files, "The first ones that the node may not read, or directories that it may not change."))
+  OPTIONAL(Strings, unreadable_files,
+    "The first ones that the node may not read, or directories that it may not change.")
+  OPTIONAL(std::string, store_damage,
+    "The first damage found in the key-value store, if no other node may have its rows."))
 
 ANSWER(Segment, "",
   MEMBER(std::string, file)

@@ -54,7 +54,8 @@ Result<schema::Verification> StorageAdmin::on(const api::GetVerified& /*request*
       .unchecked = report.unchecked,
       .damaged_objects = report.unrepairable,
       .missing_files = report.files.lost.first,
-      .unreadable_files = report.files.unreadable.first};
+      .unreadable_files = report.files.unreadable.first,
+      .store_damage = observe::json_safe(report.lost_rows)};
 }
 
 Result<schema::SegmentReport> StorageAdmin::on(const api::GetSegments& /*request*/) const {

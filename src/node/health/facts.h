@@ -101,6 +101,8 @@ struct Facts {
   bool packs = false;                        // packing is on
   std::string without_sound_state;           // as Completeness::without_sound_state()
   std::optional<std::string> damaged_store;  // why it is still kept
+  std::string store_damage;                  // of the store in use, as kv::Upkeep::damage()
+  bool has_last_copy = false;                // as replica::has_last_copy()
   bool fetches_bodies = false;               // or has not looked yet which it lacks
   uint64_t bodies_to_fetch = 0;
   Duration bodies_missing_for{};  // the oldest of all

@@ -256,6 +256,9 @@ void Monitor::add_storage(Facts& out) const {
   out.stray_shards = replicas.collector().shards_with_stray_copies();
   out.has_unrepairable = replicas.repair().has_unrepairable();
   out.files = replicas.repair().faulty_files();
+  if (const Status damage = parts_.services.kv.upkeep().damage(); !damage.ok())
+    out.store_damage = observe::json_safe(damage.to_string());
+  out.has_last_copy = replica::has_last_copy(parts_.services);
   out.coding = replicas.coding_report();
   if (const replica::PackingBlockage packing = replicas.packing_blockage();
       packing.since != kNever) {

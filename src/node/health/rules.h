@@ -56,6 +56,8 @@ inline constexpr const char* kNextForMissingFiles =
 inline constexpr const char* kNextForUnreadableFiles =
     "give the files and their directories to the user that runs the node, with `chown -R`; then "
     "run `drumlin admin verify`";
+inline constexpr const char* kNextForLostRows =
+    "keep the disk; stop the node, and run `drumlin admin salvage`, which deletes nothing";
 inline constexpr const char* kNextForDamagedObjects =
     "start all nodes, adopt former drives with `drumlin admin drive add --adopt`, and run "
     "`drumlin admin verify --deep`; upload again the objects that it still names, abort such "

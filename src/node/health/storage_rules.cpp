@@ -122,6 +122,19 @@ void catalogue_copy_outdated(const Facts& facts, Findings& out) {
                  "check its data directory for space and errors"});
 }
 
+// The node stays ready: it serves all other rows, or halts when a request needs the damaged ones.
+void store_damaged(const Facts& facts, Findings& out) {
+  if (facts.store_damage.empty()) return;
+  const std::string cause = "the key-value store is damaged: " + facts.store_damage;
+  if (facts.has_last_copy) {
+    out.push_back({cause, "some requests get 500", kNextForLostRows});
+    return;
+  }
+  out.push_back({cause, "none while other nodes have the data",
+                 "run `drumlin admin verify --deep`: the node halts at the damage, and its next "
+                 "start rebuilds the store. If it finds none, restart the node"});
+}
+
 void store_set_aside(const Facts& facts, Findings& out) {
   if (!facts.damaged_store) return;
   out.push_back(
@@ -365,6 +378,7 @@ constexpr Rule kStorageRules[] = {
     {"bodies_missing", Severity::kCritical, bodies_missing},
     {"bodies_on_absent_drive", Severity::kCritical, bodies_on_absent_drive},
     {"objects_damaged", Severity::kCritical, objects_damaged},
+    {"store_damaged", Severity::kCritical, store_damaged},
     {"coding_unreadable", Severity::kCritical, coding_unreadable},
     {"drives_full", Severity::kCritical, drives_full},
     {"copy_set_aside", Severity::kCritical, copy_set_aside},

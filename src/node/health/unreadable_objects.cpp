@@ -27,6 +27,8 @@ shard::Unreadable UnreadableObjects::own() const {
     const std::vector<std::string> damaged = repair.unrepairable();
     keep_first_names(out, {damaged.begin(), damaged.end()});
   }
+  // The objects of damaged rows can be neither named nor counted.
+  if (!repair.lost_rows().empty()) out.count = std::max<uint64_t>(out.count, 1);
   const replica::MissingBodies::Summary missing = parts_.replicas.missing_bodies();
   out.count = std::max<uint64_t>(
       {out.count, missing.lost, missing.away, parts_.replicas.coding_report().unreadable_bodies});

@@ -94,6 +94,7 @@ std::string_view why_no_help(const NodeViews& views, const LedShard& shard, Node
   if (view == views.end()) return "does not answer";
   if (view->second.stopping) return "is stopping";
   if (find(view->second.conditions, "disk_hangs") != nullptr) return "has a disk that hangs";
+  if (find(view->second.conditions, "store_damaged") != nullptr) return "has a damaged store";
   if (view->second.refuses_entries) return "has a full disk";
   // If large bodies are refused already, the restart that makes room must not wait.
   if (view->second.short_for_bodies &&

@@ -25,7 +25,14 @@ Conditions judge_verification(const schema::Verification& report) {
          "reads fail if no other node has the bodies, and writes may fail",
          kNextForUnreadableFiles});
   }
-  if (!report.damaged_objects.empty() || report.damaged > report.mended) {
+  // Damaged rows count as damage that was not mended, and may look like a contradiction.
+  const bool has_lost_rows = !report.store_damage.empty();
+  if (has_lost_rows) {
+    add("store_damaged", Severity::kCritical,
+        {"the key-value store is damaged: " + report.store_damage, "some requests get 500",
+         kNextForLostRows});
+  }
+  if (!report.damaged_objects.empty() || (report.damaged > report.mended && !has_lost_rows)) {
     const bool lacks_files = !report.missing_files.empty() || !report.unreadable_files.empty();
     const std::string first =
         lacks_files ? "restore the files that are missing or not readable. Otherwise " : "";
@@ -33,7 +40,7 @@ Conditions judge_verification(const schema::Verification& report) {
         {"objects are damaged here, and no other node has given a good copy",
          "reads of them may fail", first + kNextForDamagedObjects});
   }
-  if (!report.wrong.empty()) {
+  if (!report.wrong.empty() && !has_lost_rows) {
     add("metadata_inconsistent", Severity::kCritical,
         {"the metadata contradict each other", "not known",
          "report it as a bug, with the file of `drumlin admin doctor --bundle FILE`"});

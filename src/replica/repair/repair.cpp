@@ -435,7 +435,7 @@ bool Repair::has_damage() {
   if (services_.files != nullptr && std::ranges::any_of(services_.files->damaged(), is_of_replica))
     return true;
   const FaultyFiles files = faulty_files();
-  if (!files.lost.empty() || !files.unreadable.empty()) return true;
+  if (!files.lost.empty() || !files.unreadable.empty() || !lost_rows().empty()) return true;
   return tally().waiting > 0 || (has_unrepairable() && !unrepairable().empty());
 }
 

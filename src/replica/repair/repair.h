@@ -67,7 +67,7 @@ class Repair {
   // Whether all bodies of the shard, and all pieces, that were found missing or damaged are here.
   bool lacks_nothing(uint32_t shard) const {
     return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty() &&
-           faulty_files().none();
+           faulty_files().none() && lost_rows().empty();
   }
   // Those of MissingBodies, and the files of large bodies that may not be read.
   FaultyFiles faulty_files() const;
@@ -81,7 +81,11 @@ class Repair {
 
   // Damage was found in the file of this copy. Does not yield.
   void copy_damaged(uint32_t shard, uint64_t body);
-  // Whether a replica has a copy, a piece or a file that is known to be faulty. May yield.
+  // The damage that the kv has met in its own rows, if no other node may have these. Only salvage
+  // repairs it. Empty: none. Does not yield.
+  std::string lost_rows() const;
+  // Whether a replica has a copy, a piece, a file or rows that are known to be faulty.
+  // May yield.
   bool has_damage();
   // Repairs the damaged pieces found so far, and returns how many succeeded. Yields.
   size_t restore_damaged(Instant deadline);

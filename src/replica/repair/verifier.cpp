@@ -76,6 +76,7 @@ void Verifier::run(const std::vector<Group*>& held) {
     report_.unchecked.emplace_back("the files of a drive that came or went during the check");
   repair_.rename_unrepairable();
   report_.unrepairable = repair_.unrepairable();
+  report_.lost_rows = repair_.lost_rows();
   report_.running = false;
 }
 

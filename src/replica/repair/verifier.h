@@ -64,6 +64,7 @@ class Verifier {
     // Objects that are damaged here, and that no other node has intact.
     std::vector<std::string> unrepairable;
     FaultyFiles files;
+    std::string lost_rows;  // as Repair::lost_rows()
   };
   // Begins a check. Does not yield. kFailedPrecondition: one is in progress.
   Status begin(Task task);

@@ -15,6 +15,7 @@ import unittest
 import botocore.exceptions
 
 from support.api import call_api
+from support.health import conditions
 from support.world import BINARY, WorldTest, cluster
 
 PATIENCE_S = 60.0
@@ -295,6 +296,30 @@ class NamesOfDamagedObjects(Damage):
         self.flip_in_segment(node, values["rotten"].encode(), 100)
         said = self.admin(node, "verify", "--deep").stdout
         self.assertEqual(re.findall(r"ledger/(\w+) is damaged", said), ["rotten"])
+
+
+class KnownDamage(Damage):
+    """`doctor` approves no node that has met damage."""
+
+    SETTINGS = {"cluster.shards": "4"}
+
+    def stop(self) -> None:
+        self.world.nodes[0].signal(signal.SIGTERM)
+        self.assertTrue(self.world.nodes[0].wait_dead(PATIENCE_S))
+
+    def test_in_the_store(self) -> None:
+        node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
+        s3.create_bucket(Bucket="rot")
+        for number in range(1500):
+            s3.put_object(Bucket="rot", Key=f"k{number:04}", Body=body_of(str(number))[:200])
+        self.stop()
+        table = max(pathlib.Path(node.data).glob("kv/*.sst"), key=os.path.getsize)
+        # In the middle of the first shard's objects, which a start does not read.
+        flip(table, table.stat().st_size * 15 // 100)
+        self.restart(node)
+        said = self.admin(node, "verify", "--deep").stdout
+        self.assertIn("store_damaged", conditions(node, "doctor"))
+        self.assertIn("admin salvage", said)
 
 
 class Alone(Damage):
