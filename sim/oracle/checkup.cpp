@@ -159,6 +159,10 @@ class Examination {
                     cluster_.machine(node).drives().ever_troubled();
            });
   }
+  bool is_repair_hindered(NodeId id) const {
+    replica::ReplicaSet* const replicas = replicas_on(id);
+    return may_hinder_bodies() && replicas != nullptr && replicas->repair().awaits_repair();
+  }
 
   // Null, and a difference, unless the answer is 200.
   std::optional<std::string> fetch(const std::string& target) {
@@ -252,6 +256,7 @@ class Examination {
     may("coding_blocked", registry.coding.changes != 0);
     may("packing_blocked", registry.packing.on && may_hinder_bodies());
     must("store_damaged", has_met_damaged_rows(self()));
+    may("damage_awaits_repair", is_repair_hindered(self()));
     const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {
       return cluster_.config(static_cast<uint32_t>(each.first.value())).feature_level <
              cluster_.config(node_).feature_level;
@@ -394,8 +399,9 @@ class Examination {
     // A node without room for large bodies does not count.
     const bool all_have_room =
         std::ranges::count(plan_.setups, 0U, &NodeSetup::drive_kib) == std::ssize(plan_.setups);
-    const bool all_are_sound =
-        std::ranges::none_of(truth_.up(), [this](NodeId id) { return has_met_damaged_rows(id); });
+    const bool all_are_sound = std::ranges::none_of(truth_.up(), [this](NodeId id) {
+      return has_met_damaged_rows(id) || is_repair_hindered(id);
+    });
     if (!is_safe || (all_have_room && all_are_sound))
       expect(boost::json::serialize(verdict), verdict.at("can_stop"), is_safe);
   }

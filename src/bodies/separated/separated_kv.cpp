@@ -29,6 +29,10 @@ class Damage {
     const FlagLock lock(changing_);
     if (keys_.size() < kMost) keys_.emplace(key);
   }
+  std::vector<std::string> peek() {
+    const FlagLock lock(changing_);
+    return {keys_.begin(), keys_.end()};
+  }
   std::vector<std::string> take() {
     const FlagLock lock(changing_);
     std::vector<std::string> out(keys_.begin(), keys_.end());
@@ -192,6 +196,7 @@ class SeparatedKv final : public kv::Kv, private kv::Upkeep, private Values::Row
   void end_period() override { below_->upkeep().end_period(); }
   Status damage() const override { return below_->upkeep().damage(); }
   std::vector<std::string> take_damaged() override { return damage_->take(); }
+  std::vector<std::string> peek_damaged() const override { return damage_->peek(); }
   Result<kv::FileFindings> check_files(bool begins) override {
     return values_->check_files(begins, *this);
   }

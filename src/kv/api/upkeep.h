@@ -66,6 +66,8 @@ class Upkeep {
   // Keys whose values were found damaged since the last call, while the rest of the store is
   // intact: such a value can be restored from another copy. Thread-safe.
   virtual std::vector<std::string> take_damaged() { return {}; }
+  // What the next call of that would return. Thread-safe.
+  virtual std::vector<std::string> peek_damaged() const { return {}; }
   // Does one step of a pass that compares the files of values with the rows that refer to them.
   // It reads no values. `begins`: starts a new pass. Blocks: only in an offload job, and in one at
   // a time.

@@ -43,7 +43,7 @@ NodeView Doctor::own_view(const GetView& request) const {
   NodeView out;
   out.version = parts_.status.version;
   out.conditions = judge(facts);
-  out.fetches_bodies = facts.fetches_bodies;
+  out.fetches_bodies = facts.fetches_bodies || facts.awaits_repair;
   out.refuses_entries = facts.space == replica::Space::Level::kFull;
   out.short_for_bodies = facts.short_for_bodies;
   out.stopping = parts_.stopping;

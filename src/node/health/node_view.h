@@ -40,7 +40,7 @@ struct NodeView {
   bool earlier_release = false;
   std::string version;
   Conditions conditions;
-  bool fetches_bodies = false;    // as in Facts
+  bool fetches_bodies = false;    // as in Facts, or it awaits a repair
   bool refuses_entries = false;   // its disk is full
   bool short_for_bodies = false;  // as in Facts
   bool stopping = false;

@@ -220,6 +220,15 @@ void objects_damaged(const Facts& facts, Findings& out) {
                  "reads of them may fail", kNextForDamagedObjects});
 }
 
+void damage_awaits_repair(const Facts& facts, Findings& out) {
+  if (!facts.awaits_repair) return;
+  out.push_back(
+      {"bodies are damaged here, and their repair has not ended",
+       "none while other nodes have good copies; else reads of them fail",
+       next_for_absent_nodes(
+           facts, "keep all nodes running, with all their drives; a repair takes seconds")});
+}
+
 void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
   const std::string backlog = fmt::format(": {} to go, the oldest missing for {} s",
@@ -391,6 +400,7 @@ constexpr Rule kStorageRules[] = {
     {"drive_not_used", Severity::kWarning, drive_not_used},
     {"coding_degraded", Severity::kWarning, coding_degraded},
     {"bodies_catching_up", Severity::kWarning, bodies_catching_up},
+    {"damage_awaits_repair", Severity::kWarning, damage_awaits_repair},
     {"fragments_not_counted", Severity::kWarning, fragments_not_counted},
     {"disk_nearly_full", Severity::kWarning, disk_nearly_full},
     {"drives_nearly_full", Severity::kWarning, drives_nearly_full},

@@ -436,7 +436,7 @@ bool Repair::has_damage() {
     return true;
   const FaultyFiles files = faulty_files();
   if (!files.lost.empty() || !files.unreadable.empty() || !lost_rows().empty()) return true;
-  return tally().waiting > 0 || (has_unrepairable() && !unrepairable().empty());
+  return tally().waiting > 0 || awaits_repair() || (has_unrepairable() && !unrepairable().empty());
 }
 
 std::optional<drives::FileId> Repair::damaged_file_of(const std::string& key) const {
@@ -516,12 +516,12 @@ size_t Repair::restore_damaged(Instant deadline) {
     if (is_due && needs_repair(each->first)) damaged_pieces_.keys.insert(each->first);
     each = is_due ? given_up_pieces_.erase(each) : std::next(each);
   }
-  std::vector<std::string> nowhere;
-  const size_t whole = restore_all(damaged_pieces_, &Repair::restore, deadline, nowhere);
-  for (const std::string& key : nowhere)
+  const size_t whole = restore_all(damaged_pieces_, &Repair::restore, deadline, giving_up_);
+  for (const std::string& key : giving_up_)
     given_up_pieces_[key] = time_of_next_attempt();
-  std::erase_if(nowhere, [this](const std::string& key) { return unrepairable_.contains(key); });
-  log_unrepairable(std::move(nowhere));
+  std::erase_if(giving_up_, [this](const std::string& key) { return unrepairable_.contains(key); });
+  log_unrepairable(giving_up_);
+  giving_up_.clear();
   return whole;
 }
 

@@ -67,12 +67,13 @@ class Repair {
   // Whether all bodies of the shard, and all pieces, that were found missing or damaged are here.
   bool lacks_nothing(uint32_t shard) const {
     return missing_.summary(shard).complete() && tally().waiting == 0 && unrepairable_.empty() &&
-           faulty_files().none() && lost_rows().empty();
+           faulty_files().none() && lost_rows().empty() && !awaits_repair();
   }
   // Those of MissingBodies, and the files of large bodies that may not be read.
   FaultyFiles faulty_files() const;
 
-  // The large bodies of the shard that are missing or damaged here, without arriving ones.
+  // The large bodies of the shard that are missing here, without arriving ones, or whose repair
+  // was given up.
   std::set<uint64_t> unusable_bodies(uint32_t shard) const;
   // Those of them that no replica has intact.
   std::set<uint64_t> lost_bodies(uint32_t shard) const;
@@ -81,6 +82,9 @@ class Repair {
 
   // Damage was found in the file of this copy. Does not yield.
   void copy_damaged(uint32_t shard, uint64_t body);
+  // Whether a replica has damage that is found, and neither repaired nor known to be unrepairable.
+  // Does not yield.
+  bool awaits_repair() const;
   // The damage that the kv has met in its own rows, if no other node may have these. Only salvage
   // repairs it. Empty: none. Does not yield.
   std::string lost_rows() const;
@@ -179,7 +183,8 @@ class Repair {
   Mutex restoring_;
   Mutex restoring_lost_;
   std::vector<std::string> damaged_files_;  // not queued yet
-  bool other_site_is_away_ = false;         // at the last question
+  std::vector<std::string> giving_up_;  // have left the queue, and their owners are not named yet
+  bool other_site_is_away_ = false;     // at the last question
   uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;

@@ -321,6 +321,23 @@ class KnownDamage(Damage):
         self.assertIn("store_damaged", conditions(node, "doctor"))
         self.assertIn("admin salvage", said)
 
+    def read_damaged_bodies(self) -> None:
+        node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
+        s3.create_bucket(Bucket="rot")
+        s3.put_object(Bucket="rot", Key="small", Body=body_of("small"))
+        s3.put_object(Bucket="rot", Key="large", Body=bytes(3 << 20))
+        self.wait_for("the node fetches bodies", lambda: "bodies_catching_up" not in conditions(node))
+        self.flip_in_segment(node, body_of("small"), 100)
+        (file,) = pathlib.Path(node.data).glob("large/*/*")
+        flip(file, 1000)
+        for key in ("small", "large"):
+            with self.assertRaises(botocore.exceptions.ClientError):
+                s3.get_object(Bucket="rot", Key=key)
+
+    def test_before_its_repair(self) -> None:
+        self.read_damaged_bodies()
+        self.assertTrue({"damage_awaits_repair", "objects_damaged"} & set(conditions(self.world.nodes[0], "doctor")))
+
 
 class Alone(Damage):
     SETTINGS = {"cluster.shards": "8"}

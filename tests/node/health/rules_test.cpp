@@ -175,6 +175,7 @@ std::vector<RuleCase> cases_of_storage() {
       {"strays_unconfirmed", kHealthy, [](N n) { n.facts.stray_shards = 1; }},
       {"objects_damaged", kReady, [](N n) { n.facts.has_unrepairable = true; }},
       {"store_damaged", kReady, [](N n) { n.facts.store_damage = "why"; }},
+      {"damage_awaits_repair", kReady, [](N n) { n.facts.awaits_repair = true; }},
       {"files_missing", kReady, [](N n) { n.facts.files.lost.add("/a/segments/1.seg"); }},
       {"files_unreadable", kReady, [](N n) { n.facts.files.unreadable.add("/a/large/1"); }},
       {"files_not_checked", kReady, [](N n) { n.facts.files.error = "why"; }},

@@ -437,8 +437,10 @@ TEST_F(RepairTest, APieceThatCannotBeAskedForWaits) {
   const std::string piece = damage_piece();
   EXPECT_EQ(restore(), 0u);
   EXPECT_EQ(set->repair().tally().waiting, 1u);
+  EXPECT_TRUE(set->repair().awaits_repair());
   set->others = piece;
   pass(3s);
+  EXPECT_FALSE(set->repair().awaits_repair());
   EXPECT_EQ(set->repair().tally().restored, 1u);
 }
 
