@@ -85,6 +85,7 @@ std::string unowned_file(const node::Node::Parts& parts, const SimDisk& disk,
   std::set<std::string> top = {"superblock", "hardstate.a", "hardstate.b", "wal"};
   if (parts.data->kv->durable()) top.insert({"kv", "large", "scrub-rows", "scrub-files"});
   if (parts.data->kv->durable()) top.insert({"drives", "drives.new", "time", "time.new"});
+  if (parts.data->kv->durable()) top.insert({"damage", "damage.new"});
   top.insert({"catalogue", "catalogue.new", "commits", "rotation", "rotation.new"});
   // A refill can replace the own key for encryption.
   if (parts.router->site().known().record.fill != 0) top.insert({"former-key", "former-key.new"});

@@ -257,6 +257,10 @@ class Examination {
     may("packing_blocked", registry.packing.on && may_hinder_bodies());
     must("store_damaged", has_met_damaged_rows(self()));
     may("damage_awaits_repair", is_repair_hindered(self()));
+    // A scrub at the usual rate ends long before the checkup does.
+    const replica::ReplicaSet* const replicas = replicas_on(self());
+    may("damage_not_checked", plan_.scrub_kib != Plan().scrub_kib && replicas != nullptr &&
+                                  replicas->damage_record().awaits_scrub());
     const bool some_are_older = std::ranges::any_of(registry.nodes, [this](const auto& each) {
       return cluster_.config(static_cast<uint32_t>(each.first.value())).feature_level <
              cluster_.config(node_).feature_level;

@@ -258,6 +258,11 @@ Status BodyFiles::verify(const Listed& file, const Throttle& throttle) {
   return verify(file.id, opened, throttle);
 }
 
+Status BodyFiles::verify(const FileId& id, const Throttle& throttle) {
+  DRUMLIN_ASSIGN(const OpenBodyFile opened, open(id));
+  return verify(id, opened, throttle);
+}
+
 std::vector<FileId> BodyFiles::idle_since(Instant since) const {
   std::vector<FileId> out;
   for (const auto& [id, entry] : entries_) {

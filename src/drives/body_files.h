@@ -84,6 +84,8 @@ class BodyFiles {
   // error ends the call. kCorrupt, kNotFound.
   using Throttle = std::function<Status(uint64_t bytes)>;
   Status verify(const Listed& file, const Throttle& throttle);
+  // The same on any drive. kUnavailable: one that may have the file does not answer.
+  Status verify(const FileId& id, const Throttle& throttle);
   // Removes the file from its drive, after another drive has it verified and durable.
   Status move_away(const Listed& file, const Throttle& throttle,
                    const std::vector<FileId>& siblings = {});

@@ -72,6 +72,7 @@ ReplicaSet::~ReplicaSet() = default;
 Status ReplicaSet::open(RecoveredLogs& logs) {
   services_.wal.allow_growth(false);  // until the free space is known
   if (services_.files != nullptr) DRUMLIN_TRY(time_recorder_.load());
+  if (services_.files != nullptr) DRUMLIN_TRY(damage_record_.load());
   DRUMLIN_ASSIGN(groups_, open_groups(services_, static_cast<Loop&>(*this), voters_, logs));
   services_.wal.set_on_durable([this](Lsn lsn) { wal_durable(lsn); });
   services_.hard_states.set_on_durable([this](GroupId group, wal::HardStateStore::Slot slot) {
@@ -148,6 +149,7 @@ void ReplicaSet::start_files() {
   coder_->start();
   services_.runtime.spawn("record the time", [this] { time_recorder_.run(stopping_); });
   verifier_.use_coder(*coder_);
+  services_.runtime.spawn("record damage", [this] { damage_record_.run(stopping_); });
   services_.runtime.spawn("drives", [this] { services_.files->drives().run(stopping_); });
   services_.runtime.spawn("relocation", [this] { relocation_->run(stopping_); });
 }

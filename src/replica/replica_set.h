@@ -55,6 +55,7 @@
 #include "replica/local_replicas.h"
 #include "replica/members/eviction.h"
 #include "replica/packs/report.h"
+#include "replica/repair/damage_record.h"
 #include "replica/repair/file_checker.h"
 #include "replica/repair/repair.h"
 #include "replica/repair/scrub.h"
@@ -194,6 +195,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   }
   Repair& repair() { return repair_; }
   Scrub& scrub() { return scrub_; }
+  const DamageRecord& damage_record() const { return damage_record_; }
   Verifier& verifier() { return verifier_; }
   const ClusterTime* clocks() const override { return &clocks_; }
   const Space& space() const { return space_; }
@@ -253,6 +255,7 @@ class ReplicaSet : public LocalReplicas, private Loop {
   Collector collector_;
   Eviction eviction_;
   Scrub scrub_;
+  DamageRecord damage_record_{services_, repair_, scrub_};
   FileChecker file_checker_;
   Verifier verifier_;
   std::map<NodeId, Semaphore> snapshot_turns_;

@@ -111,6 +111,7 @@ struct Facts {
   uint64_t bodies_overdue = 0;     // they wait for a node that does not answer, or for space
   uint64_t stray_shards = 0;       // as replica::Collector::shards_with_stray_copies()
   bool awaits_repair = false;      // as Repair::awaits_repair()
+  bool awaits_scrub = false;       // as DamageRecord::awaits_scrub()
   bool has_unrepairable = false;   // as Repair::has_unrepairable()
   replica::FaultyFiles files;      // as Repair::faulty_files()
   replica::CodingReport coding;    // of the shards that this node leads,

@@ -255,6 +255,7 @@ void Monitor::add_storage(Facts& out) const {
   out.bodies_overdue = missing.overdue;
   out.stray_shards = replicas.collector().shards_with_stray_copies();
   out.awaits_repair = replicas.repair().awaits_repair();
+  out.awaits_scrub = replicas.damage_record().awaits_scrub();
   out.has_unrepairable = replicas.repair().has_unrepairable();
   out.files = replicas.repair().faulty_files();
   if (const Status damage = parts_.services.kv.upkeep().damage(); !damage.ok())

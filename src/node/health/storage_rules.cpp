@@ -229,6 +229,12 @@ void damage_awaits_repair(const Facts& facts, Findings& out) {
            facts, "keep all nodes running, with all their drives; a repair takes seconds")});
 }
 
+void damage_not_checked(const Facts& facts, Findings& out) {
+  if (!facts.awaits_scrub) return;
+  out.push_back({"this node knew of damaged data before its start, and reads all its data again",
+                 "not known", "keep it running; limits.scrub_bytes_per_s sets the pace"});
+}
+
 void bodies_catching_up(const Facts& facts, Findings& out) {
   if (!facts.fetches_bodies) return;
   const std::string backlog = fmt::format(": {} to go, the oldest missing for {} s",
@@ -401,6 +407,7 @@ constexpr Rule kStorageRules[] = {
     {"coding_degraded", Severity::kWarning, coding_degraded},
     {"bodies_catching_up", Severity::kWarning, bodies_catching_up},
     {"damage_awaits_repair", Severity::kWarning, damage_awaits_repair},
+    {"damage_not_checked", Severity::kWarning, damage_not_checked},
     {"fragments_not_counted", Severity::kWarning, fragments_not_counted},
     {"disk_nearly_full", Severity::kWarning, disk_nearly_full},
     {"drives_nearly_full", Severity::kWarning, drives_nearly_full},

@@ -85,6 +85,10 @@ class Repair {
   // Whether a replica has damage that is found, and neither repaired nor known to be unrepairable.
   // Does not yield.
   bool awaits_repair() const;
+  // While it is set, damage of before the start is being looked for, and counts as found.
+  void set_rechecking(bool rechecking) { rechecking_ = rechecking; }
+  // The keys of all pieces that were found damaged, and are not known to be repaired.
+  std::set<std::string> damaged_pieces() const;
   // The damage that the kv has met in its own rows, if no other node may have these. Only salvage
   // repairs it. Empty: none. Does not yield.
   std::string lost_rows() const;
@@ -185,6 +189,7 @@ class Repair {
   std::vector<std::string> damaged_files_;  // not queued yet
   std::vector<std::string> giving_up_;  // have left the queue, and their owners are not named yet
   bool other_site_is_away_ = false;     // at the last question
+  bool rechecking_ = false;
   uint64_t found_ = 0;
   uint64_t restored_ = 0;
   uint64_t given_up_ = 0;

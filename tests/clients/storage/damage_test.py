@@ -14,7 +14,8 @@ import unittest
 
 import botocore.exceptions
 
-from support.api import call_api
+from support.api import at_newest_level, call_api
+from support.files import body_files
 from support.health import conditions
 from support.world import BINARY, WorldTest, cluster
 
@@ -299,7 +300,7 @@ class NamesOfDamagedObjects(Damage):
 
 
 class KnownDamage(Damage):
-    """`doctor` approves no node that has met damage."""
+    """`doctor` approves no node that has met damage, not even after a restart."""
 
     SETTINGS = {"cluster.shards": "4"}
 
@@ -307,36 +308,51 @@ class KnownDamage(Damage):
         self.world.nodes[0].signal(signal.SIGTERM)
         self.assertTrue(self.world.nodes[0].wait_dead(PATIENCE_S))
 
-    def test_in_the_store(self) -> None:
+    def assert_doctor_names_one_of(self, *names: str) -> None:
+        found = conditions(self.world.nodes[0], "doctor")
+        self.assertTrue(found.keys() & names, found)
+
+
+class KnownDamageOfTheStore(KnownDamage):
+    def test_it_is_reported(self) -> None:
         node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
         s3.create_bucket(Bucket="rot")
-        for number in range(1500):
+        for number in range(1000):
             s3.put_object(Bucket="rot", Key=f"k{number:04}", Body=body_of(str(number))[:200])
         self.stop()
-        table = max(pathlib.Path(node.data).glob("kv/*.sst"), key=os.path.getsize)
-        # In the middle of the first shard's objects, which a start does not read.
-        flip(table, table.stat().st_size * 15 // 100)
+        # Such small bodies are rows, and a start does not read those in the middle of a shard.
+        tables = pathlib.Path(node.data).glob("kv/*.sst")
+        ((table, at),) = [(path, at) for path in tables if (at := path.read_bytes().find(body_of("500")[50:66])) >= 0]
+        flip(table, at)
         self.restart(node)
         said = self.admin(node, "verify", "--deep").stdout
-        self.assertIn("store_damaged", conditions(node, "doctor"))
+        self.assert_doctor_names_one_of("store_damaged")
         self.assertIn("admin salvage", said)
+        self.stop()
+        self.restart(node)
+        self.assert_doctor_names_one_of("damage_not_checked", "store_damaged")
+        self.wait_for("the damage is forgotten", lambda: "store_damaged" in conditions(node))
 
-    def read_damaged_bodies(self) -> None:
+
+class KnownDamageOfBodies(KnownDamage):
+    def test_it_is_reported(self) -> None:
         node, s3 = self.world.nodes[0], self.world.s3(0, retries=1)
+        self.wait_for("bodies do not become files", lambda: at_newest_level(self.world))
         s3.create_bucket(Bucket="rot")
         s3.put_object(Bucket="rot", Key="small", Body=body_of("small"))
         s3.put_object(Bucket="rot", Key="large", Body=bytes(3 << 20))
-        self.wait_for("the node fetches bodies", lambda: "bodies_catching_up" not in conditions(node))
         self.flip_in_segment(node, body_of("small"), 100)
-        (file,) = pathlib.Path(node.data).glob("large/*/*")
+        (file,) = body_files(node.data)
         flip(file, 1000)
         for key in ("small", "large"):
             with self.assertRaises(botocore.exceptions.ClientError):
                 s3.get_object(Bucket="rot", Key=key)
-
-    def test_before_its_repair(self) -> None:
-        self.read_damaged_bodies()
-        self.assertTrue({"damage_awaits_repair", "objects_damaged"} & set(conditions(self.world.nodes[0], "doctor")))
+        self.assert_doctor_names_one_of("damage_awaits_repair", "objects_damaged")
+        self.stop()
+        self.restart(node)
+        self.assert_doctor_names_one_of("damage_awaits_repair", "objects_damaged")
+        self.wait_for("the repair does not end", lambda: "damage_awaits_repair" not in conditions(node))
+        self.assertEqual(re.findall(r"rot/(\w+) is damaged", self.admin(node, "verify").stdout), ["large", "small"])
 
 
 class Alone(Damage):

@@ -176,6 +176,7 @@ std::vector<RuleCase> cases_of_storage() {
       {"objects_damaged", kReady, [](N n) { n.facts.has_unrepairable = true; }},
       {"store_damaged", kReady, [](N n) { n.facts.store_damage = "why"; }},
       {"damage_awaits_repair", kReady, [](N n) { n.facts.awaits_repair = true; }},
+      {"damage_not_checked", kReady, [](N n) { n.facts.awaits_scrub = true; }},
       {"files_missing", kReady, [](N n) { n.facts.files.lost.add("/a/segments/1.seg"); }},
       {"files_unreadable", kReady, [](N n) { n.facts.files.unreadable.add("/a/large/1"); }},
       {"files_not_checked", kReady, [](N n) { n.facts.files.error = "why"; }},
