@@ -19,6 +19,7 @@ constexpr Duration kDefectPoll = 500ms;
 Duration time_to_notice(DefectKind kind) {
   switch (kind) {
     case DefectKind::kNodeDown:  // each claim asks all nodes
+    case DefectKind::kDamageKnown:
       return {};
     case DefectKind::kLogBehind:  // leaders compare with what was committed an election timeout ago
     case DefectKind::kDriveAway:  // nodes look at their drives each second
@@ -101,7 +102,8 @@ void ClaimChecker::healthy(const Question& question, uint32_t by) {
         return cluster_.replicas_of(defect.file.shard).size() <=
                cluster_.registry().copies_of(defect.file.shard);
       }
-      if (defect.kind != DefectKind::kNodeDown) return true;
+      if (defect.kind != DefectKind::kNodeDown && defect.kind != DefectKind::kDamageKnown)
+        return true;
       // The node that was asked may not have heard of the newest member yet.
       node::Node* const asked = cluster_.takes_part(by) ? cluster_.node(by) : nullptr;
       return asked != nullptr && defect.number > 0 &&

@@ -2,7 +2,8 @@
 // A claim is wrong if a defect contradicts it that has lasted from before the question, for as long
 // as a node may need to notice it, until after the answer. Violations:
 //
-//   healthy   although a member is down, a drive is away, or a replica lacks entries or files
+//   healthy   although a member is down, a drive is away, or a replica lacks entries or files,
+//             or has found a copy damaged
 //   ready     although shard 0 has no majority, or the node cannot connect to its leader
 //   can_stop  although a shard's other voters that have everything are no majority, or a coded body
 //             would become unreadable

@@ -24,6 +24,8 @@ std::string Defect::to_string() const {
       return fmt::format("node {} lacks committed entries of shard {}", node, file.shard);
     case Kind::kFileMissing:
       return fmt::format("node {} lacks {}", node, file.path());
+    case Kind::kDamageKnown:
+      return fmt::format("node {} has found {} damaged", node, file.path());
   }
   DRUMLIN_UNREACHABLE("kind of defect");
 }
@@ -124,9 +126,26 @@ void Defects::look_at_logs(uint32_t shard) {
   }
 }
 
+void Defects::look_at_known_damage(const ShardBodies& bodies) {
+  for (const auto& [file, since] : oracle_.damage()) {
+    const auto& [node, id] = file;
+    const auto body = bodies.live.find(id.body);
+    if (id.shard != bodies.shard || !id.is_copy() || body == bodies.live.end() ||
+        body->second.coded() || !cluster_.takes_part(node) ||
+        !cluster_.raft().members(GroupId(id.shard)).votes(NodeId(node))) {
+      continue;
+    }
+    node::Node::Parts& parts = cluster_.node(node)->parts();
+    const drives::BodyFiles* const files = parts.services->files;
+    if (files != nullptr && files->damaged().contains(id) && parts.replicas->holds(id.shard))
+      note({Defect::Kind::kDamageKnown, node, cluster_.machine(node).boots(), id});
+  }
+}
+
 void Defects::look_at_files(uint32_t shard) {
   const auto bodies = ShardBodies::of(cluster_, shard);
   if (!bodies || bodies->live.empty()) return;
+  look_at_known_damage(*bodies);
   std::set<std::pair<uint64_t, drives::FileId>> present;
   std::set<drives::FileId> served;
   for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {

@@ -23,6 +23,7 @@ struct Defect {
     kDriveAway,      // `number`: the id of a drive in the node's table
     kLogBehind,      // the node's replica of the shard `file.shard` lacks a committed entry
     kFileMissing,    // the node should have `file`, and no working drive of it has
+    kDamageKnown,    // a voter has found its copy `file` damaged; `number`: as for kNodeDown
   };
   Kind kind = Kind::kNodeDown;
   uint32_t node = 0;
@@ -59,6 +60,7 @@ class Defects {
   void look_at_node(uint32_t node);
   void look_at_logs(uint32_t shard);
   void look_at_files(uint32_t shard);
+  void look_at_known_damage(const ShardBodies& bodies);
 
   World& world_;
   Cluster& cluster_;
