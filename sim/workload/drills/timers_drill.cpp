@@ -30,6 +30,7 @@ class TimersDrill {
     for (const uint32_t node : client_.nodes)
       client_.stop(node);
     check_request_timeout();
+    check_other_region();
     for (const uint32_t node : client_.nodes) {
       configure(client_.cluster.edit_config(node));
       client_.start(node);
@@ -72,6 +73,22 @@ class TimersDrill {
                                 to_ms(timeout), to_ms(now() - asked)));
     client_.stop(node_);
     timeout = usual;
+  }
+
+  // While all others are stopped, neither of two nodes is outnumbered.
+  void check_other_region() {
+    const uint32_t other =
+        node_ == client_.nodes.front() ? client_.nodes.back() : client_.nodes.front();
+    // A node that has joined keeps its region in its data directory.
+    if (other == node_ || client_.cluster.config(other).joins) return;
+    const std::string usual = std::exchange(client_.cluster.edit_config(other).region, "another");
+    client_.start(node_);
+    client_.start(other);
+    client_.await([&] { return !client_.condition(node_, "settings_differ").empty(); },
+                  "two nodes with different regions report no condition");
+    client_.stop(other);
+    client_.stop(node_);
+    client_.cluster.edit_config(other).region = usual;
   }
 
   void check_scrubs() {
