@@ -52,6 +52,7 @@ nav:
       - BACKUP.md
       - SITES.md
       - COMPATIBILITY.md
+      - releases/0.3.0.md
       - DATA.md
   - Reference:
       - SETTINGS.md
