@@ -354,12 +354,20 @@ class Reconciler {
     rows_.each_raw(keys_.events(row.incarnation), [&](const std::string&, std::string_view value) {
       row.feed.bytes += value.size();
     });
-    DRUMLIN_ASSIGN(const auto consumers,
-                   shard::read_consumers(rows_.view(), keys_, row.incarnation));
+    DRUMLIN_ASSIGN(auto consumers, shard::read_consumers(rows_.view(), keys_, row.incarnation));
     row.capture.count = std::max(row.capture.count, consumers.dropped);
     for (const shard::Consumer& consumer : consumers.each)
       row.capture.count = std::max(row.capture.count, consumer.acked.serial);
-    if (row.capture.consumed) ++row.capture.count;
+    if (!row.capture.consumed) return {};
+    ++row.capture.count;
+    if (rows_.state.site.revision == 0 || rows_.state.level < shard::kGapsAtBothSites) return {};
+    // The other site hears only of the gap before a consumer's next event, and may take over before
+    // the consumer has reached this one.
+    for (shard::Consumer& consumer : consumers.each) {
+      ++consumer.inherited_gap;
+      consumer.lease = 0;  // an earlier receipt must not end the gap
+    }
+    rows_.put(keys_.consumers(row.incarnation), consumers);
     return {};
   }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "salvage/owners.h"
+#include "shard/feed/rows.h"
 #include "shard/large/codec.h"
 #include "shard/site/items.h"
 
@@ -58,6 +59,26 @@ TEST_F(StagedAttributes, AreReportedAndRemovedIfTheBodyIsLostToo) {
   EXPECT_TRUE(owners_after_reconcile().empty());
   EXPECT_FALSE(rows.has(staged));
   EXPECT_EQ(losses.objects, std::vector<std::string>{"b/k, of the primary and not published yet"});
+}
+
+TEST(SalvagedFeed, HasAGapThatTheOtherSiteHearsOf) {
+  Merged merged{1};
+  ShardRows& rows = merged.rows;
+  rows.state.level = shard::kGapsAtBothSites;
+  rows.state.site.revision = 1;
+  shard::BucketRow row{3};
+  row.capture.consumed = true;
+  row.capture.count = 5;
+  rows.put(rows.keys.row("b"), row);
+  shard::ConsumerList list;
+  list.each.emplace_back().name = "group";
+  rows.put(rows.keys.consumers(row.incarnation), list);
+  const auto no_chunks = [](uint64_t, uint64_t, bool) { return std::nullopt; };
+  Losses losses;
+  ASSERT_TRUE(reconcile(merged, no_chunks, losses).ok());
+  const auto after = shard::read_consumers(rows.view(), rows.keys, row.incarnation);
+  ASSERT_TRUE(after.ok());
+  EXPECT_GT(after->each.at(0).lag_at(/*last=*/0), 0U);
 }
 
 // A bucket with versions, of which no replica has the rows between two others.
