@@ -141,6 +141,20 @@ std::string subresources(const Parameters& query) {
   return out;
 }
 
+// Values are signed without encoding, so "a=1&b=2" also stands for a single parameter a, whose
+// value has swallowed b.
+bool swallows_parameter(const Parameters& query) {
+  return std::ranges::any_of(query, [](const auto& parameter) {
+    const size_t mark = parameter.second.find('&');
+    if (mark == std::string::npos || !contains(kSignedParameters, parameter.first)) return false;
+    const std::string_view rest = std::string_view(parameter.second).substr(mark + 1);
+    return std::ranges::any_of(split(rest, '&'), [&](std::string_view piece) {
+      const std::string_view name = cut(piece, '=').first;
+      return name >= parameter.first && contains(kSignedParameters, name);
+    });
+  });
+}
+
 // "/b" and "/b/" are one bucket, and botocore signs the second for the first.
 std::vector<std::string> resource_forms(std::string_view path) {
   std::vector<std::string> forms = path_forms(path, SIZE_MAX);
@@ -195,6 +209,7 @@ VerifyResult check_claim(const RequestView& request, const Parameters& query, co
   const std::optional<std::string> secret = secret_of(claim.access_key);
   if (!secret.has_value()) return unknown_access_key();
   out.access_key = claim.access_key;
+  if (swallows_parameter(query)) return signature_mismatch();
   const std::string chosen = subresources(query);
   std::string path(cut(request.target, '?').first);
   if (!request.bucket.empty()) path.insert(0, "/" + std::string(request.bucket));

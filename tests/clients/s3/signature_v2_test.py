@@ -1,4 +1,4 @@
-"""Signature Version 2 in the Authorization header, as botocore, s3cmd and git-annex make it."""
+"""Signature Version 2 in URLs, and in the Authorization header, as botocore, s3cmd and git-annex make it."""
 
 import email.utils
 import os
@@ -67,6 +67,23 @@ class TurnedOff(WithOldClients):
 
     def test_s3cmd_changes_to_version_4(self) -> None:
         self.assertIn(self.name, self.s3cmd("ls"))
+
+
+class Urls(WithOldClients):
+    def url(self, operation: str, **parameters: str) -> str:
+        return self.old.generate_presigned_url(operation, {"Bucket": self.name, "Key": "k", **parameters})
+
+    def send(self, method: str, url: str) -> urllib3.BaseHTTPResponse:
+        return urllib3.PoolManager().request(method, url, retries=False)
+
+    def test_no_value_can_swallow_a_parameter(self) -> None:
+        self.s3.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        version = self.s3.put_object(Bucket=self.name, Key="k", Body=b"shared")["VersionId"]
+        self.s3.put_object(Bucket=self.name, Key="k", Body=b"private")
+        url = self.url("get_object", VersionId=version, ResponseContentDisposition="a&b")
+        self.assertEqual(self.send("GET", url).data, b"shared")
+        changed = url.replace(f"versionId={version}&", "").replace("=a%26b", f"=a%26b%26versionId%3D{version}")
+        self.assertEqual(self.send("GET", changed).status, 403)
 
 
 class TurnedOn(WithOldClients):
