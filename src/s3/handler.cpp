@@ -370,7 +370,7 @@ Outcome<Response> S3Handler::serve_as(auth::Principal who, const auth::Verified&
                                       Permits& turn) {
   DRUMLIN_S3_TRY(admit(who, trace, turn));
   DRUMLIN_S3_ASSIGN(const Target named, parse_target(sent.target));
-  const std::optional<http::RequestHead> folded = with_hoisted_headers(sent, named);
+  DRUMLIN_S3_ASSIGN(const auto folded, with_hoisted_headers(sent, named));
   const http::RequestHead& given = folded.has_value() ? *folded : sent;
   DRUMLIN_S3_ASSIGN(const auto translated, translate_minio_request(given, named, verified, now()));
   const Target& target = translated ? translated->target : named;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/text.h"
 #include "s3/body/checksum.h"
+#include "s3/protocol/attributes.h"
 
 namespace drumlin::s3 {
 namespace {
@@ -20,8 +22,8 @@ bool is_checksum_of_nothing(std::string_view name, std::string_view value) {
 
 }  // namespace
 
-std::optional<http::RequestHead> with_hoisted_headers(const http::RequestHead& head,
-                                                      const Target& target) {
+Outcome<std::optional<http::RequestHead>> with_hoisted_headers(const http::RequestHead& head,
+                                                               const Target& target) {
   static constexpr std::array<std::string_view, 7> kOfTheSignature = {
       "X-Amz-Algorithm",     "X-Amz-Credential", "X-Amz-Date",          "X-Amz-Expires",
       "X-Amz-SignedHeaders", "X-Amz-Signature",  "X-Amz-Content-Sha256"};
@@ -36,8 +38,15 @@ std::optional<http::RequestHead> with_hoisted_headers(const http::RequestHead& h
                         [&](std::string_view each) { return http::iequals(name, each); });
   };
   std::optional<http::RequestHead> out;
-  for (const auto& [name, value] : target.query.items()) {
+  for (const auto& [name, sent] : target.query.items()) {
+    // Version 2 signs "name:value" without the blanks around the value. So these must not count,
+    // and a name must not take over a part of its value.
+    const std::string_view value = trim(sent);
     if (!is_header(name, value)) continue;
+    if (!can_be_header(name, value)) {
+      return invalid_argument("A parameter holds characters that a header cannot hold.",
+                              percent_encode(name), percent_encode(value));
+    }
     if (!out.has_value()) out = head;
     out->headers.append(name, value);
   }

@@ -85,6 +85,18 @@ class Urls(WithOldClients):
         changed = url.replace(f"versionId={version}&", "").replace("=a%26b", f"=a%26b%26versionId%3D{version}")
         self.assertEqual(self.send("GET", changed).status, 403)
 
+    def test_no_name_can_take_over_a_part_of_its_value(self) -> None:
+        url = self.url("put_object", ServerSideEncryption="aws:kms")
+        self.assertEqual(self.send("PUT", url).status, 200)
+        self.assertEqual(self.send("PUT", url.replace("=aws%3Akms", "%3Aaws=kms")).status, 400)
+
+    def test_an_added_blank_names_no_other_source(self) -> None:
+        for key in ("source", "source "):
+            self.s3.put_object(Bucket=self.name, Key=key, Body=key.encode())
+        url = self.url("copy_object", CopySource=f"{self.name}/source")
+        self.assertEqual(self.send("PUT", url.replace("%2Fsource", "%2Fsource%20")).status, 200)
+        self.assertEqual(self.s3.get_object(Bucket=self.name, Key="k")["Body"].read(), b"source")
+
 
 class TurnedOn(WithOldClients):
     SETTINGS = {"auth.header_v2": "true"}
