@@ -262,6 +262,7 @@ VerifyResult verify_header(const RequestView& request, std::string_view authoriz
     return AuthError{AuthFailure::kInvalidDate,
                      "AWS authentication requires a valid Date or x-amz-date header"};
   }
+  out.signed_at = time;
   const std::string amz_date = format_amz_date(*time);
   const std::vector<std::string_view> payloads = values_of(request, "x-amz-content-sha256");
   if (payloads.size() > 1) return malformed("x-amz-content-sha256 is repeated.", false);
@@ -341,6 +342,7 @@ VerifyResult verify_presigned(const RequestView& request, const Parameters& para
   if (!time.has_value()) {
     return wrong_date_form();
   }
+  out.signed_at = time;
   uint64_t expires = 0;
   const char* const digits_end = query.expires.data() + query.expires.size();
   const auto [end, error] = std::from_chars(query.expires.data(), digits_end, expires);
@@ -472,6 +474,7 @@ VerifyResult Verifier::verify_policy(const SignedPolicy& form,
   const std::string key = signing_key(*secret, claim.date, claim.region, claim.service);
   Verified out;
   out.access_key = claim.access_key;
+  out.signed_at = parse_amz_date(form.date);
   out.signature = hex(hmac_sha256(key, form.policy));
   if (!constant_time_equal(out.signature, form.signature)) return signature_mismatch();
   return out;

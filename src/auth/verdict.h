@@ -7,6 +7,8 @@
 #include <string_view>
 #include <variant>
 
+#include "base/time.h"
+
 namespace drumlin::auth {
 
 inline constexpr std::string_view kUnsignedPayloadText = "UNSIGNED-PAYLOAD";
@@ -63,6 +65,7 @@ struct Verified {
   std::string payload_sha256;  // lower-case hex, for kExact
   std::string signature;       // the seed of a chunk chain
   SigningContext context;
+  std::optional<WallTime> signed_at;  // URLs and forms of Version 2 do not tell
 };
 
 using VerifyResult = std::variant<Verified, AuthError>;

@@ -124,14 +124,15 @@ std::string canonical_version(std::string_view text) {
 void add_signature(const AdmissionRequest& asking, PolicyContext& out) {
   const auth::Verified& verified = asking.verified;
   if (verified.access_key.empty()) return;  // nothing was signed
-  const auto signed_at = auth::parse_amz_date(verified.context.amz_date);
   const bool by_header = asking.headers.has("Authorization");
   out.add(PolicyKey::kAuthType, verified.presigned ? "REST-QUERY-STRING"
                                 : by_header        ? "REST-HEADER"
                                                    : "POST");
-  out.add(PolicyKey::kSignatureVersion,
-          verified.signature.empty() && !signed_at ? "AWS" : "AWS4-HMAC-SHA256");
-  const Duration age = signed_at ? std::max(asking.now - *signed_at, Duration(0)) : Duration(0);
+  out.add(PolicyKey::kSignatureVersion, verified.signature.empty() ? "AWS" : "AWS4-HMAC-SHA256");
+  // A signature without a credible date may have any age, so it must not pass a limit.
+  const bool dated = verified.signed_at && *verified.signed_at <= asking.now + auth::kMaxClockSkew;
+  const WallTime signed_at = dated ? *verified.signed_at : WallTime();
+  const Duration age = std::max(asking.now - signed_at, Duration(0));
   out.add(PolicyKey::kSignatureAge, std::to_string(to_ms(age)));
 }
 

@@ -8,9 +8,11 @@ import datetime
 import json
 import typing
 import unittest
+import unittest.mock
 import urllib.error
 import urllib.request
 
+import botocore.auth
 from support.imported_versions import IDS, send
 from support.users import WithUsers
 from support.world import REGION, WorldTest, needs_large_bodies, new_client
@@ -284,6 +286,18 @@ class ConditionKeysTest(WithUsers):
         self.assertEqual((listed.count(b"<Key>"), listed.count(b"<UserMetadata>")), (2, 1))
         self.assertIn(b"<X-Amz-Meta-Of>open<", listed)
         self.assertNotIn(b"UserTags", listed)
+
+    def test_the_age_of_a_signature(self) -> None:
+        self.policy(self.statement("Deny", "s3:PutObject", NumericGreaterThan={"s3:signatureAge": 600_000}))
+        for minutes, statuses in ((0, (204, 200)), (-20, (403, 403)), (20, (403, 403))):
+            with unittest.mock.patch.object(botocore.auth, "get_current_datetime", return_value=later(minutes=minutes)):
+                self.assertEqual((self.by_form({}), self.by_query({})), statuses, minutes)
+
+    def test_a_url_without_a_date_passes_no_limit_on_its_age(self) -> None:
+        url = self.world.s3(signature_version="s3").generate_presigned_url("get_object", Params=self.at)
+        self.assertEqual(self.status_of(urllib.request.Request(url)), 200)
+        self.policy(self.statement("Deny", "s3:GetObject", NumericGreaterThan={"s3:signatureAge": 600_000}))
+        self.assertEqual(self.status_of(urllib.request.Request(url)), 403)
 
     def test_the_region(self) -> None:
         self.policy(self.statement("Deny", "s3:GetObject", StringNotEquals={"aws:RequestedRegion": REGION}))
