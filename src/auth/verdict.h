@@ -72,6 +72,8 @@ using VerifyResult = std::variant<Verified, AuthError>;
 
 // Fills in what x-amz-content-sha256 declares.
 std::optional<AuthError> read_payload(std::string_view declared, Verified& out);
+// The reverse.
+std::string payload_text(const Verified& verified);
 
 AuthError unknown_access_key();
 AuthError signature_mismatch();

@@ -328,6 +328,7 @@ Outcome<Response> S3Handler::serve_form(PostedForm& form, const std::string& buc
   trace.action = "s3:PutObject";
   DRUMLIN_S3_TRY(admit(principal, trace, turn));
   DRUMLIN_S3_TRY(form.check_policy(now()));
+  DRUMLIN_S3_TRY(form.declare_payload(verified));
   DRUMLIN_S3_TRY(refuse_unbuilt_headers(Operation::kPutObject, form.head().headers));
   const AdmissionRequest asking{trace.operation,   form.target(),      form.head().headers,
                                 verified,          trace.from,         now(),

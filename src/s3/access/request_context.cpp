@@ -136,6 +136,15 @@ void add_signature(const AdmissionRequest& asking, PolicyContext& out) {
   out.add(PolicyKey::kSignatureAge, std::to_string(to_ms(age)));
 }
 
+// This parameter belongs to a URL's signature, so unlike the others it has not become a header.
+void add_presigned_payload(const AdmissionRequest& asking, PolicyContext& out) {
+  if (!asking.verified.presigned || out.has(PolicyKey::kContentSha256)) return;
+  const bool declared = std::ranges::any_of(asking.target.query.items(), [](const auto& item) {
+    return http::iequals(item.first, "x-amz-content-sha256");
+  });
+  if (declared) out.add(PolicyKey::kContentSha256, auth::payload_text(asking.verified));
+}
+
 // Adds both spellings: "bucket/key" as in Amazon's examples, and "/bucket/key".
 void add_source(std::string_view header, PolicyContext& out) {
   const Outcome<Target> source = parse_copy_source(header);
@@ -195,6 +204,7 @@ std::shared_ptr<const PolicyContext> policy_context(const AdmissionRequest& aski
                      asking.operation == Operation::kListObjectVersions;
   if (lists) add_list(asking, *out);
   add_signature(asking, *out);
+  add_presigned_payload(asking, *out);
   // Without REPLACE a copy ignores the tags of its request.
   const bool ignores_tags = asking.operation == Operation::kCopyObject &&
                             asking.headers.get(kTaggingDirective) != "REPLACE";

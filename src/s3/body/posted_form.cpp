@@ -203,6 +203,17 @@ Check PostedForm::make_headers() {
   return good();
 }
 
+Check PostedForm::declare_payload(auth::Verified& verified) const {
+  constexpr std::string_view kField = "x-amz-content-sha256";
+  const auto declared = head_.headers.find(kField);
+  if (!declared) return good();
+  if (auth::read_payload(*declared, verified) || auth::is_streaming(verified.payload)) {
+    return invalid_argument("In a form it is the SHA-256 of the file, or UNSIGNED-PAYLOAD.", kField,
+                            *declared);
+  }
+  return good();
+}
+
 // More fields may follow the file, within the same limit as those before it. So the file's length
 // is known only at its end; until then there is only an upper bound.
 Check PostedForm::limit(uint64_t max) {

@@ -35,6 +35,10 @@ class PostedForm final : public BodySource {
   // See PostPolicy::check().
   Check check_policy(WallTime now);
 
+  // Adds to `verified` what the field x-amz-content-sha256 says of the file. kInvalidArgument.
+  // REQUIRES: check_policy() has succeeded.
+  Check declare_payload(auth::Verified& verified) const;
+
   // The PutObject that the form stands for.
   const http::RequestHead& head() const { return head_; }
   const Target& target() const { return target_; }

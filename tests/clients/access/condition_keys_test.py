@@ -5,6 +5,7 @@ https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazons3
 
 import base64
 import datetime
+import hashlib
 import json
 import typing
 import unittest
@@ -298,6 +299,13 @@ class ConditionKeysTest(WithUsers):
         self.assertEqual(self.status_of(urllib.request.Request(url)), 200)
         self.policy(self.statement("Deny", "s3:GetObject", NumericGreaterThan={"s3:signatureAge": 600_000}))
         self.assertEqual(self.status_of(urllib.request.Request(url)), 403)
+
+    def test_the_declared_payload(self) -> None:
+        self.policy(self.statement("Deny", "s3:PutObject",
+                                   StringEquals={"s3:x-amz-content-sha256": "UNSIGNED-PAYLOAD"}))
+        self.assertEqual([self.by_query({"X-Amz-Content-Sha256": "UNSIGNED-PAYLOAD"}),
+                          *(self.by_form({"x-amz-content-sha256": hashlib.sha256(file).hexdigest()})
+                            for file in (b"x", b"another"))], [403, 204, 400])
 
     def test_the_region(self) -> None:
         self.policy(self.statement("Deny", "s3:GetObject", StringNotEquals={"aws:RequestedRegion": REGION}))
