@@ -510,6 +510,8 @@ std::string S3Handler::website_named_by_host(const http::RequestHead& head) {
   if ((head.method != "GET" && head.method != "HEAD") || !is_anonymous(head)) return {};
   const std::string host = foreign_host(head.headers.get("Host"), settings_);
   if (host.empty()) return {};
+  // A redirect or the access log would give the token to the bucket's owner.
+  if (head.target.contains("WebIdentityToken=") && Sts::is_for(head)) return {};
   const store::Call call = store::for_front(after(runtime_.clock(), kPatienceForRules));
   const auto website_of = [&](const std::string& bucket) {
     return store_.ask(store::GetBucketItem{bucket, std::string(kWebsiteItem)}, call);

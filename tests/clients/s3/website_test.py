@@ -108,6 +108,15 @@ class Website(WorldTest):
                 self.assertEqual(status, 404)
                 self.assertIn("<li>Code: NoSuchWebsiteConfiguration</li>", page)
 
+    def test_a_bucket_that_is_named_like_the_endpoint_gets_no_token(self) -> None:
+        host = "endpoint.drumlin.test"
+        self.s3.create_bucket(Bucket=host)
+        self.s3.put_bucket_website(Bucket=host, WebsiteConfiguration={"RedirectAllRequestsTo": {"HostName": "a.test"}})
+        for query, redirects in (("Action=edit", True), ("Action=AssumeRoleWithWebIdentity&WebIdentityToken=t", False)):
+            answer = self.pool.request("GET", f"{self.world.nodes[0].s3}/?{query}", headers={"Host": host},
+                                       redirect=False, retries=False)
+            self.assertEqual("Location" in answer.headers, redirects, query)
+
     def test_pages_that_have_moved(self) -> None:
         self.publish()
         self.configure(SITE)
