@@ -363,11 +363,14 @@ void AccessLog::flush(Instant deadline) {
   writer_->flush(deadline);
 }
 
-// Runs for every request, so it avoids parsing. Bucket names never need decoding.
+// Runs for every request, so it avoids parsing.
 void AccessLog::add(const AccessLogEntry& entry) {
   std::string_view path = entry.head.target;
   if (!path.empty()) path.remove_prefix(1);
-  const auto log = target_of(path.substr(0, path.find_first_of("/?")));
+  const std::string_view bucket = path.substr(0, path.find_first_of("/?"));
+  // No name needs an escape, but a request with one is served all the same.
+  const auto log = bucket.contains('%') ? target_of(percent_decode(bucket, false).value_or(""))
+                                        : target_of(bucket);
   if (!log && !route_of(entry.operation).copies()) return;
   Outcome<Target> asked = parse_target(entry.head.target);
   if (!asked.ok()) return;

@@ -46,7 +46,8 @@ class AccessLogOnOneNode(WithUsers):
         for number in range(READS * self.NODES):
             readers[number % self.NODES].get_object(Bucket=self.name, Key="open")
         self.denied(self.bob.get_object, Key="none")
-        expected = 2 + READS * self.NODES
+        self.world.open(f"{self.world.nodes[0].s3}/%{ord(self.name[0]):X}{self.name[1:]}/open").close()
+        expected = 3 + READS * self.NODES
         # A node gathers lines for a minute, or until it stops.
         for node in self.world.nodes:
             node.signal(signal.SIGTERM)
@@ -55,7 +56,7 @@ class AccessLogOnOneNode(WithUsers):
             self.world.cluster.wait_ready()
         lines = self.lines()
         self.assertEqual(len(lines), expected)
-        self.assertEqual(sum(" REST.GET.OBJECT open " in line for line in lines), READS * self.NODES)
+        self.assertEqual(sum(" REST.GET.OBJECT open " in line for line in lines), 1 + READS * self.NODES)
         self.assertEqual(sum(" REST.PUT.OBJECT open " in line for line in lines), 1)
         refused = [line for line in lines if " 403 AccessDenied " in line]
         self.assertEqual([" arn:aws:iam:::user/bob " in line for line in refused], [True])
