@@ -273,10 +273,7 @@ VerifyResult verify_header_v2(const RequestView& request, const Parameters& quer
   // Beside x-amz-date, Amazon leaves the line of Date empty, and some clients do not.
   if (!amz_dates.empty()) claim.times.emplace_back();
   VerifyResult result = check_claim(request, query, claim, secret_of);
-  Verified* const verified = std::get_if<Verified>(&result);
-  if (verified == nullptr) return result;
-  verified->signed_at = time;
-  if (std::chrono::abs(*time - now) > kMaxClockSkew) {
+  if (std::holds_alternative<Verified>(result) && std::chrono::abs(*time - now) > kMaxClockSkew) {
     return AuthError{AuthFailure::kTimeSkewed,
                      "The difference between the request time and the current time is too large."};
   }

@@ -4,19 +4,14 @@
 #include <utility>
 
 namespace drumlin::auth {
-namespace {
-
-constexpr std::pair<std::string_view, PayloadKind> kPayloadKinds[] = {
-    {kUnsignedPayloadText, PayloadKind::kUnsigned},
-    {kStreamingSignedText, PayloadKind::kStreamingSigned},
-    {kStreamingSignedTrailerText, PayloadKind::kStreamingSignedTrailer},
-    {kStreamingUnsignedTrailerText, PayloadKind::kStreamingUnsignedTrailer},
-};
-
-}  // namespace
-
 std::optional<AuthError> read_payload(std::string_view declared, Verified& out) {
-  for (const auto& [name, kind] : kPayloadKinds) {
+  static constexpr std::pair<std::string_view, PayloadKind> kKinds[] = {
+      {kUnsignedPayloadText, PayloadKind::kUnsigned},
+      {kStreamingSignedText, PayloadKind::kStreamingSigned},
+      {kStreamingSignedTrailerText, PayloadKind::kStreamingSignedTrailer},
+      {kStreamingUnsignedTrailerText, PayloadKind::kStreamingUnsignedTrailer},
+  };
+  for (const auto& [name, kind] : kKinds) {
     if (declared != name) continue;
     out.payload = kind;
     return std::nullopt;
@@ -33,13 +28,6 @@ std::optional<AuthError> read_payload(std::string_view declared, Verified& out) 
                    "x-amz-content-sha256 must be UNSIGNED-PAYLOAD, "
                    "STREAMING-UNSIGNED-PAYLOAD-TRAILER, STREAMING-AWS4-HMAC-SHA256-PAYLOAD, "
                    "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER, or a valid sha256 value."};
-}
-
-std::string payload_text(const Verified& verified) {
-  for (const auto& [name, kind] : kPayloadKinds) {
-    if (verified.payload == kind) return std::string(name);
-  }
-  return verified.payload_sha256;
 }
 
 AuthError unknown_access_key() {

@@ -65,15 +65,13 @@ struct Verified {
   std::string payload_sha256;  // lower-case hex, for kExact
   std::string signature;       // the seed of a chunk chain
   SigningContext context;
-  std::optional<WallTime> signed_at;  // URLs and forms of Version 2 do not tell
+  std::optional<WallTime> signed_at;  // only of Version 4
 };
 
 using VerifyResult = std::variant<Verified, AuthError>;
 
 // Fills in what x-amz-content-sha256 declares.
 std::optional<AuthError> read_payload(std::string_view declared, Verified& out);
-// The reverse.
-std::string payload_text(const Verified& verified);
 
 AuthError unknown_access_key();
 AuthError signature_mismatch();

@@ -129,20 +129,12 @@ void add_signature(const AdmissionRequest& asking, PolicyContext& out) {
                                 : by_header        ? "REST-HEADER"
                                                    : "POST");
   out.add(PolicyKey::kSignatureVersion, verified.signature.empty() ? "AWS" : "AWS4-HMAC-SHA256");
-  // A signature without a credible date may have any age, so it must not pass a limit.
-  const bool dated = verified.signed_at && *verified.signed_at <= asking.now + auth::kMaxClockSkew;
-  const WallTime signed_at = dated ? *verified.signed_at : WallTime();
+  // AWS gives Version 2 the age 0. A form that is dated in the future may have any age, so it must
+  // not pass a limit.
+  WallTime signed_at = verified.signed_at.value_or(asking.now);
+  if (signed_at > asking.now + auth::kMaxClockSkew) signed_at = WallTime();
   const Duration age = std::max(asking.now - signed_at, Duration(0));
   out.add(PolicyKey::kSignatureAge, std::to_string(to_ms(age)));
-}
-
-// This parameter belongs to a URL's signature, so unlike the others it has not become a header.
-void add_presigned_payload(const AdmissionRequest& asking, PolicyContext& out) {
-  if (!asking.verified.presigned || out.has(PolicyKey::kContentSha256)) return;
-  const bool declared = std::ranges::any_of(asking.target.query.items(), [](const auto& item) {
-    return http::iequals(item.first, "x-amz-content-sha256");
-  });
-  if (declared) out.add(PolicyKey::kContentSha256, auth::payload_text(asking.verified));
 }
 
 // Adds both spellings: "bucket/key" as in Amazon's examples, and "/bucket/key".
@@ -204,7 +196,6 @@ std::shared_ptr<const PolicyContext> policy_context(const AdmissionRequest& aski
                      asking.operation == Operation::kListObjectVersions;
   if (lists) add_list(asking, *out);
   add_signature(asking, *out);
-  add_presigned_payload(asking, *out);
   // Without REPLACE a copy ignores the tags of its request.
   const bool ignores_tags = asking.operation == Operation::kCopyObject &&
                             asking.headers.get(kTaggingDirective) != "REPLACE";

@@ -294,18 +294,11 @@ class ConditionKeysTest(WithUsers):
             with unittest.mock.patch.object(botocore.auth, "get_current_datetime", return_value=later(minutes=minutes)):
                 self.assertEqual((self.by_form({}), self.by_query({})), statuses, minutes)
 
-    def test_a_url_without_a_date_passes_no_limit_on_its_age(self) -> None:
-        url = self.world.s3(signature_version="s3").generate_presigned_url("get_object", Params=self.at)
-        self.assertEqual(self.status_of(urllib.request.Request(url)), 200)
-        self.policy(self.statement("Deny", "s3:GetObject", NumericGreaterThan={"s3:signatureAge": 600_000}))
-        self.assertEqual(self.status_of(urllib.request.Request(url)), 403)
-
     def test_the_declared_payload(self) -> None:
         self.policy(self.statement("Deny", "s3:PutObject",
                                    StringEquals={"s3:x-amz-content-sha256": "UNSIGNED-PAYLOAD"}))
-        self.assertEqual([self.by_query({"X-Amz-Content-Sha256": "UNSIGNED-PAYLOAD"}),
-                          *(self.by_form({"x-amz-content-sha256": hashlib.sha256(file).hexdigest()})
-                            for file in (b"x", b"another"))], [403, 204, 400])
+        declared = ("UNSIGNED-PAYLOAD", hashlib.sha256(b"x").hexdigest(), hashlib.sha256(b"another").hexdigest())
+        self.assertEqual([self.by_form({"x-amz-content-sha256": each}) for each in declared], [403, 204, 400])
 
     def test_the_region(self) -> None:
         self.policy(self.statement("Deny", "s3:GetObject", StringNotEquals={"aws:RequestedRegion": REGION}))
