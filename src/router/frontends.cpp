@@ -1,26 +1,11 @@
 #include "router/frontends.h"
 
-#include <utility>
-
 #include "router/body_budget.h"
 #include "router/buckets/buckets.h"
 #include "router/buckets/users.h"
 #include "router/feature_levels.h"
 
 namespace drumlin::router {
-namespace {
-
-// Removes the condition that needs the level kGuardedSettings. Returns whether there was one.
-bool drop_guard(shard::Payload& command) {
-  if (auto* const set = command.get_if<shard::SetQuota>())
-    return std::exchange(set->before, std::nullopt).has_value();
-  if (auto* const put = command.get_if<shard::PutPolicy>())
-    return std::exchange(put->only_new, false);
-  auto* const put = command.get_if<shard::PutEntity>();
-  return put != nullptr && !std::exchange(put->replaced_text, {}).empty();
-}
-
-}  // namespace
 
 Result<store::UserTablePtr> FrontendRequests::on(store::GetUsers& request,
                                                  const store::Call& call) {
@@ -45,14 +30,8 @@ Result<store::Done> FrontendRequests::on(store::ChangeUsers& request, const stor
   });
   // A node of an earlier release could no longer read the table, even if it has no replica of it.
   if (has_details) DRUMLIN_TRY(levels_.require(shard::kKeyDetails));
-  const auto send = [&]() -> Status {
-    DRUMLIN_ASSIGN(const shard::Reply reply, users_.change(command, call.deadline));
-    return reply.code == Code::kOk ? Status() : Status(reply.code, reply.message);
-  };
-  Status done = send();
-  // During an upgrade these changes work as in the earlier release.
-  if (done.is(Code::kUnsupported) && drop_guard(command)) done = send();
-  DRUMLIN_TRY(done);
+  DRUMLIN_ASSIGN(const shard::Reply reply, users_.change(std::move(command), call.deadline));
+  if (reply.code != Code::kOk) return Status(reply.code, reply.message);
   return store::Done{};
 }
 

@@ -15,6 +15,16 @@ constexpr Duration kBackgroundTime = 2s;
 // A larger answer is decoded in a job, since that takes the reactor about 10 ms per MiB.
 constexpr size_t kLargeReplyBytes = 256U << 10U;
 
+// Removes the condition that needs the level kGuardedSettings. Returns whether there was one.
+bool drop_guard(shard::Payload& command) {
+  if (auto* const set = command.get_if<shard::SetQuota>())
+    return std::exchange(set->before, std::nullopt).has_value();
+  if (auto* const put = command.get_if<shard::PutPolicy>())
+    return std::exchange(put->only_new, false);
+  auto* const put = command.get_if<shard::PutEntity>();
+  return put != nullptr && !std::exchange(put->replaced_text, {}).empty();
+}
+
 Result<store::UserTablePtr> next_table(std::string_view answer, const store::UserTablePtr& before,
                                        const store::UserSettings& settings) {
   DRUMLIN_ASSIGN(shard::GetUsersReply reply, shard::decode_get_users_reply(answer));
@@ -127,7 +137,13 @@ Status Users::refresh(Instant deadline) {
 
 Result<shard::Reply> Users::change(shard::Payload command, Instant deadline) {
   shard::Command whole;
-  whole.payload = std::move(command);
+  whole.payload = command;
+  // During an upgrade these changes work as in the earlier release, also while a node is down.
+  if (drop_guard(command)) {
+    DRUMLIN_ASSIGN(const bool guards, has_reached_level(shards_, shard::kCatalogueShard,
+                                                        shard::kGuardedSettings, deadline));
+    if (!guards) whole.payload = std::move(command);
+  }
   auto reply = shards_.write(shard::kCatalogueShard, std::move(whole), deadline);
   needed_ = begun_ + 1;  // whether the change succeeded or not
   published_.set({});

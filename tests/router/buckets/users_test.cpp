@@ -53,6 +53,21 @@ struct UsersTest : ::testing::Test {
   std::unique_ptr<Router> there;
 };
 
+// While a node is down, a leader answers a command above its level as if it had no majority.
+TEST_F(UsersTest, AQuotaHasAConditionOnlyAtALevelThatChecksIt) {
+  run([&] {
+    const shard::RaiseLevel raise{shard::kGuardedSettings - 1, "a name"};
+    ASSERT_TRUE(c.client()->write(0, command_of(raise), c.in(5s)).ok());
+    ASSERT_EQ(change(*here, shard::CreateUser{"alice"}), Code::kOk);
+    shard::Quota outdated;
+    outdated.bytes = 1;
+    const shard::SetQuota set{"alice", false, {}, outdated};
+    EXPECT_EQ(change(*here, set), Code::kOk);
+    raise_all(c);
+    EXPECT_EQ(change(*here, set), Code::kAborted);
+  });
+}
+
 TEST_F(UsersTest, AChangeIsKnownHereAtOnceAndThereWithinASecond) {
   run([&] {
     EXPECT_EQ(seen(*there, "K"), "none");
