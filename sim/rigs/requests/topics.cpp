@@ -124,11 +124,16 @@ Topic publicity() {
            {"DELETE /box?⟨policy|publicAccessBlock|ownershipControls⟩"}}};
 }
 
+constexpr std::string_view kCreateAlice = R"(ask 1 POST /v1/users -- {"name":"alice"})";
+constexpr std::string_view kCreateBob = R"(ask 1 POST /v1/users -- {"name":"bob"})";
+constexpr std::string_view kKeyOfAlice =
+    R"(ask 1 POST /v1/users/alice/keys -- {"access_key":"ALICE","secret_key":"the-first-secret"})";
+constexpr std::string_view kKeyOfBob =
+    R"(ask 1 POST /v1/users/bob/keys -- {"access_key":"BOB","secret_key":"the-first-secret"})";
+
 // The bucket is Alice's, until she deletes it.
 Topic visitors() {
-  return {{R"(ask 1 POST /v1/users -- {"name":"alice"})", R"(ask 1 POST /v1/users -- {"name":"bob"})",
-           R"(ask 1 POST /v1/users/alice/keys -- {"access_key":"ALICE","secret_key":"the-first-secret"})",
-           R"(ask 1 POST /v1/users/bob/keys -- {"access_key":"BOB","secret_key":"the-first-secret"})",
+  return {{kCreateAlice, kCreateBob, kKeyOfAlice, kKeyOfBob,
            "ask 1 PUT /box As:ALICE⟨| x-amz-acl:public-read-write⟩", "versions box",
            "watch GET /box?policy", "watch GET /box?acl", "watch GET /box/a?acl",
            "watch GET /box/a As:BOB", "watch GET /box?ownershipControls"},
@@ -147,6 +152,21 @@ Topic visitors() {
            {"PUT /box?ownershipControls As:ALICE -- <OwnershipControls><Rule><ObjectOwnership>"
             "⟨BucketOwnerEnforced|BucketOwnerPreferred|ObjectWriter⟩</ObjectOwnership></Rule>"
             "</OwnershipControls>"}}};
+}
+
+// Bob may change only the tags of an object that has t=1.
+Topic taggers() {
+  constexpr std::string_view kAllowByTag =
+      R"(ask 1 PUT /box?policy -- {"Version":"2012-10-17","Statement":[{"Effect":"Allow",)"
+      R"("Principal":"*","Action":["s3:PutObjectTagging","s3:DeleteObjectTagging"],"Resource":)"
+      R"("arn:aws:s3:::box/a","Condition":{"StringEquals":{"s3:ExistingObjectTag/t":"1"}}}]})";
+  return {{kCreateAlice, kCreateBob, kKeyOfAlice, kKeyOfBob, "ask 1 PUT /box As:ALICE", kAllowByTag,
+           "versions box", "watch GET /box/a?tagging"},
+          {{"PUT /box/a As:ALICE x-amz-tagging:⟨t=1 -- x|t=2 -- y⟩"},
+           {"DELETE /box/a As:ALICE"},
+           {"PUT /box/a?tagging As:⟨ALICE|BOB|BOB⟩ -- <Tagging><TagSet><Tag><Key>t</Key>"
+            "<Value>⟨1|3⟩</Value></Tag></TagSet></Tagging>"},
+           {"DELETE /box/a?tagging As:BOB"}}};
 }
 
 Topic values() {
@@ -218,7 +238,7 @@ Topic groups() {
 
 const std::vector<Topic>& topics() {
   static const std::vector<Topic> kAll = {objects(),  versions(), locks(), buckets(), publicity(),
-                                          visitors(), values(),   keys(),  groups()};
+                                          visitors(), values(),   keys(),  groups(),  taggers()};
   return kAll;
 }
 
