@@ -18,8 +18,8 @@ constexpr std::string_view kHost = "drumlin.test";
 constexpr std::string_view kRegion = "us-east-1";
 
 // Elements of XML and members of JSON whose values depend on the entries' indexes, or on chance.
-constexpr std::array<std::string_view, 4> kVersionFields = {"VersionId", "DeleteMarkerVersionId",
-                                                            "version", "created"};
+constexpr std::array<std::string_view, 5> kVersionFields = {
+    "VersionId", "DeleteMarkerVersionId", "NextVersionIdMarker", "version", "created"};
 constexpr std::array<std::string_view, 10> kVaryingFields = {
     "RequestId", "UserId", "owner_id", "GroupId", "ID",
     "id",        "digest", "message",  "Message", "next"};

@@ -21,6 +21,14 @@ constexpr Duration kBlocked = 60ms;
 // Resolvers and sweeps end what an interrupted request has left, a few seconds after it.
 constexpr Duration kCleanUp = 12s;
 constexpr Duration kLongestWait = 60s;
+constexpr std::string_view kBeforeOtherWay = " ~~ ";
+
+// The second part is empty if the text has only one.
+std::pair<std::string_view, std::string_view> first_way_and_rest(std::string_view text) {
+  const size_t at = text.find(kBeforeOtherWay);
+  if (at == std::string_view::npos) return {text, {}};
+  return {text.substr(0, at), text.substr(at + kBeforeOtherWay.size())};
+}
 
 // The words of a command, taken from left to right. Each call throws if the next word does not fit.
 class Command {
@@ -97,6 +105,8 @@ class Play {
   const State& state() { return state_ ? *state_ : state_.emplace(look()); }
   void begin(NodeId node, std::string_view text);
   void ask(NodeId node, std::string_view text);
+  Answer ask_alone(NodeId node, std::string_view text);
+  void ask_both_ways(NodeId node, std::string_view text);
   void after_fault();
   void judge(const Episode& episode, bool compares);
 
@@ -153,6 +163,7 @@ void Play::begin(NodeId node, std::string_view text) {
 }
 
 void Play::ask(NodeId node, std::string_view text) {
+  if (text.contains(kBeforeOtherWay)) return ask_both_ways(node, text);
   // Only the first request may overlap others, and one with an unknown outcome has not ended.
   const auto is_open = [](const Service::Pending& each) {
     return !*each || (*each)->has_unknown_outcome();
@@ -160,6 +171,10 @@ void Play::ask(NodeId node, std::string_view text) {
   if (pending_.size() == kMaxOverlapping || (pending_.size() > 1 && is_open(pending_.back())))
     end();
   if (overlap_) return begin(node, text);
+  ask_alone(node, text);
+}
+
+Answer Play::ask_alone(NodeId node, std::string_view text) {
   const Request request = Request::parse(state().with_versions(text));
   // A comparison needs new nodes, which cost more than several requests.
   const bool compares = looks_ % 3 == 0 && !(watched_.requests.empty() && watched_.buckets.empty());
@@ -167,6 +182,17 @@ void Play::ask(NodeId node, std::string_view text) {
   episode.requests.push_back({request, service_.ask(node, request)});
   service_.drain();
   judge(episode, compares);
+  return episode.requests.front().answer;
+}
+
+void Play::ask_both_ways(NodeId node, std::string_view text) {
+  end();
+  const auto [plain, rest] = first_way_and_rest(text);
+  const auto [other, secret] = first_way_and_rest(rest);
+  if (ask_alone(node, plain).status != 403) return;
+  const Answer answer = ask_alone(node, other);
+  const bool holds = secret.empty() ? answer.status == 403 : !answer.body.contains(secret);
+  require(holds ? "" : fmt::format("{} is denied, but {} gets {}", plain, other, answer.essence()));
 }
 
 void Play::after_fault() {

@@ -59,11 +59,16 @@ std::string State::broken_lock(const State& later, bool bypassed, bool unheld) c
 std::string State::with_versions(std::string_view text) const {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '$' || i + 1 == text.size() || text[i + 1] < '0' || text[i + 1] > '9') {
+    const bool in_capitals = text[i] == '^';
+    if ((text[i] != '$' && !in_capitals) || i + 1 == text.size() || text[i + 1] < '0' ||
+        text[i + 1] > '9') {
       out += text[i];
     } else {
       const auto number = static_cast<size_t>(text[++i] - '0');
-      out += versions_.empty() ? "1" : versions_[number % versions_.size()];
+      const std::string id = versions_.empty() ? "1" : versions_[number % versions_.size()];
+      const bool has_capitals = in_capitals && id.starts_with('v');
+      for (const char c : id)
+        out += has_capitals && c >= 'a' && c <= 'f' ? static_cast<char>(c - 'a' + 'A') : c;
     }
   }
   return out;

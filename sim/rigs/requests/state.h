@@ -27,7 +27,7 @@ class State {
   std::string broken_lock(const State& later, bool bypassed, bool unheld) const;
   // Delete markers count too.
   bool has_versions() const { return !versions_.empty(); }
-  // The text with versions in place of $0 to $9.
+  // The text with versions in place of $0 to $9 and ^0 to ^9.
   std::string with_versions(std::string_view text) const;
 
  private:

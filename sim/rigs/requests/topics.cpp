@@ -169,6 +169,55 @@ Topic taggers() {
            {"DELETE /box/a?tagging As:BOB"}}};
 }
 
+// Each request that is denied is tried in another way. The key `a` has an imported version with the
+// ids $0 and $1, the ordinary version $3, and a delete marker.
+Topic denials() {
+  constexpr std::string_view kNarrowKey =
+      R"(ask 1 POST /v1/users/alice/keys -- {"access_key":"NARROW",)"
+      R"("secret_key":"the-first-secret","policy":"{\"Statement\":{\"Effect\":\"Allow\",)"
+      R"(\"Action\":\"s3:GetObject\",\"Resource\":\"*\"}}"})";
+  constexpr std::string_view kNamedAddition =
+      R"(ask 1 POST /v1/transactions As:ALICE -- {"name":"t","namespace":"n",)"
+      R"("writes":[{"key":"a","add":7654321}]})";
+  constexpr std::string_view kSuspend =
+      "ask 1 PUT /box?versioning -- <VersioningConfiguration><Status>Suspended</Status>"
+      "</VersioningConfiguration>";
+  constexpr std::string_view kEnable =
+      "ask 1 PUT /box?versioning -- <VersioningConfiguration><Status>Enabled</Status>"
+      "</VersioningConfiguration>";
+  constexpr std::string_view kImport =
+      "ask 1 PUT /box/a x-amz-drumlin-source-version-id:11111111-1111-1111-1111-111111111111 "
+      "x-amz-tagging:t=1 -- y";
+  constexpr std::string_view kDeny =
+      R"(ask 1 PUT /box?policy -- {"Version":"2012-10-17","Statement":[)"
+      R"({"Effect":"Deny","Principal":{"AWS":"arn:aws:iam:::user/alice"},"Action":"s3:*",)"
+      R"("Resource":"arn:aws:s3:::box/a","Condition":{"StringEquals":)"
+      R"({"s3:VersionId":["$1","$3"]}}},)"
+      R"({"Effect":"Deny","Principal":{"AWS":"arn:aws:iam:::user/alice"},"Action":"s3:ListBucket",)"
+      R"("Resource":"arn:aws:s3:::box","Condition":{"NumericGreaterThan":{"s3:max-keys":"10"}}},)"
+      R"({"Effect":"Deny","Principal":"*","Action":"s3:PutObject*","Resource":)"
+      R"("arn:aws:s3:::box/b","Condition":{"StringEquals":{"s3:RequestObjectTag/t":"1"}}},)"
+      R"({"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":)"
+      R"("arn:aws:s3:::box/a","Condition":{"Null":{"s3:x-amz-acl":"true"}}}]})";
+  return {{kCreateAlice, kCreateBob, kKeyOfAlice, kKeyOfBob, kNarrowKey,
+           "ask 1 PUT /v1/kv/n As:ALICE", kNamedAddition, "ask 1 PUT /box As:ALICE", kSuspend,
+           "ask 1 DELETE /box/a", kEnable, "ask 1 PUT /box/a As:ALICE -- x", kImport,
+           "watch GET /box?versions&prefix=a&max-keys=1", "watch GET /box?versions", kDeny},
+          {{"DELETE /box?policy", false},
+           {"GET /box/a?versionId=$3 As:ALICE ~~ GET /box/a?versionId=^3 As:ALICE", false},
+           {"GET /box/a?versionId=$1 As:ALICE ~~ GET /box/a?versionId=$0 As:ALICE", false},
+           {"GET /box/a?versionId=$1 As:ALICE ~~ DELETE /box/a?versionId=$0 As:ALICE", false},
+           {"GET /box?list-type=2 As:ALICE ~~ GET /box?list-type=2&max-keys= As:ALICE", false},
+           {"PUT /box/a As:ALICE -- x ~~ PUT /box/a As:ALICE x-amz-acl: -- x", false},
+           {"PUT /box/b As:ALICE x-amz-copy-source:/box/a ~~ POST /v1/transactions As:ALICE -- "
+            R"({"writes":[{"bucket":"box","key":"b","copy_from":{"bucket":"box","key":"a"}}]})",
+            false},
+           {"GET /box/a?versionId=v0000000000000001 As:BOB ~~ GET /box/a?versionId=null As:BOB",
+            false},
+           {"GET /v1/kv/n?values=true As:NARROW ~~ GET /v1/transactions/t As:NARROW ~~ 7654321",
+            false}}};
+}
+
 Topic values() {
   return {{"ask 1 PUT /v1/kv/n", "ask 1 PUT /v1/kv/n/a -- 1", "watch GET /v1/kv/n?values=true",
            "watch GET /v1/kv/n"},
@@ -237,8 +286,9 @@ Topic groups() {
 }  // namespace
 
 const std::vector<Topic>& topics() {
-  static const std::vector<Topic> kAll = {objects(),  versions(), locks(), buckets(), publicity(),
-                                          visitors(), values(),   keys(),  groups(),  taggers()};
+  static const std::vector<Topic> kAll = {objects(),   versions(), locks(),  buckets(),
+                                          publicity(), visitors(), values(), keys(),
+                                          groups(),    taggers(),  denials()};
   return kAll;
 }
 

@@ -8,7 +8,8 @@ namespace drumlin::sim::requests {
 
 struct Form {
   std::string_view text;  // a REQUEST of rig.h
-  // False if the manual lets it take effect in several steps, so that it must not overlap others.
+  // False if it must not overlap others: the manual lets it take effect in several steps, or it is
+  // requested in two ways.
   bool is_atomic = true;
 };
 
