@@ -80,6 +80,8 @@ class SiteStepDrawer {
     Rng of_remotes = Rng(plan_.seed).stream("drills of remotes");
     if (has_remotes && of_remotes.chance(1, 3)) out_.emplace_back("drill lose_copies");
     if (has_remotes && of_remotes.chance(1, 3)) out_.emplace_back("drill damage_tier");
+    if (has_remotes && of_remotes.chance(1, 4)) out_.emplace_back("drill restore");
+    if (has_remotes && of_remotes.chance(1, 4)) out_.emplace_back("drill describe");
     if (has_standby && rng_.chance(1, 2)) out_.emplace_back("drill rot");
     if (has_standby && has_remotes && rng_.chance(1, 2)) out_.emplace_back("drill remove_tier");
     if (has_standby && rng_.chance(has_remotes ? 3 : 1, 4))

@@ -59,6 +59,8 @@ enum class SiteDrill : uint8_t {
   kDeleteBucket,  // delete_bucket: permanent deletes still reach a destination that was away
   kLoseCopies,    // lose_copies: a resync brings back what the destination has lost
   kDamageTier,    // damage_tier: damaged objects of the tier are never served, and can be put back
+  kRestore,       // restore: a restored marker of a lifecycle rule is still not copied
+  kDescribe,      // describe: metadata that is replaced without rules is copied later
 };
 
 struct SiteStep {

@@ -30,6 +30,13 @@ void SiteDrills::run(SiteClient& client, SiteDrill drill) {
     drill == SiteDrill::kLoseCopies ? remotes_->lose_copies(client) : remotes_->damage_tier(client);
     return;
   }
+  if (drill == SiteDrill::kRestore || drill == SiteDrill::kDescribe) {
+    if (remotes_ == nullptr || !pair_.cluster(roles_.primary).serves_all_features()) return;
+    activity_ = drill == SiteDrill::kRestore ? "restores a marker" : "replaces metadata";
+    drill == SiteDrill::kRestore ? remotes_->restore_marker(client)
+                                 : remotes_->replace_metadata(client);
+    return;
+  }
   if (!paired_) return;
   if (drill == SiteDrill::kRot) return damage_one_site(client);
   if (drill == SiteDrill::kRemoveTier) return remove_tier(client);

@@ -202,9 +202,14 @@ MockS3::Reply MockS3::apply_to_object(Bucket& bucket, const Request& request) {
   const bool of_lock = request.query.contains("legal-hold") || request.query.contains("retention");
   if (request.method == "PUT" && !of_tags && !of_lock) {
     const std::string checksum(request.headers.get(kSha256Header));
-    return add(
-        bucket, request.key,
-        {{}, request.body, hex(md5(request.body)), tags, checksum, lock_in(request.headers)});
+    return add(bucket, request.key,
+               {{},
+                request.body,
+                hex(md5(request.body)),
+                tags,
+                checksum,
+                lock_in(request.headers),
+                std::string(request.headers.get(kNoteHeader))});
   }
   const auto history = bucket.find(request.key);
   if (history == bucket.end()) return Reply::error(404, "NoSuchKey");

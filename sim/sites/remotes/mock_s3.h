@@ -17,6 +17,8 @@ namespace drumlin::sim {
 inline constexpr std::string_view kCopiesBucket = "copies";
 inline constexpr std::string_view kTierBucket = "tier";
 inline constexpr std::string_view kSha256Header = "x-amz-checksum-sha256";
+inline constexpr std::string_view kNoteHeader =
+    "x-amz-meta-note";  // the only metadata that is kept
 
 class MockS3 {
  public:
@@ -50,7 +52,8 @@ class MockS3 {
     std::string tags = {};
     std::string sha256 = {};  // if its PUT had one
     Lock lock = {};
-    Instant written = {};  // only in `copies`
+    std::string note = {};  // its PUT's kNoteHeader
+    Instant written = {};   // only in `copies`
   };
   using Bucket = std::map<std::string, std::vector<Version>>;  // the oldest first; none is empty
 

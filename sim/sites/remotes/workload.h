@@ -45,6 +45,11 @@ class RemoteWorkload {
   void lose_copies(SiteClient& client);
   // Objects of the tier are damaged, shortened or deleted for a while.
   void damage_tier(SiteClient& client);
+  // These two have buckets of their own, which are copied to the first destination.
+  // A bucket with a lifecycle rule's delete marker is restored, and then replicated.
+  void restore_marker(SiteClient& client);
+  // An object that has a copy gets other metadata while its bucket has no rules.
+  void replace_metadata(SiteClient& client);
   bool has_bodies_in_tier(uint32_t site) const;
 
   // Why the tier is not at rest: it has too much or too little. Empty: it is.
