@@ -87,6 +87,7 @@ class SiteStepDrawer {
     if (has_standby && rng_.chance(has_remotes ? 3 : 1, 4))
       out_.emplace_back(rng_.chance(has_remotes ? 3 : 1, 4) ? "drill fork" : "drill abandon");
     if (has_remotes && rng_.chance(1, 3)) out_.emplace_back("drill delete_bucket");
+    if (has_standby && !has_remotes && plan_.feed_bytes != 0) out_.emplace_back("drill compare");
   }
 
   void settle() {

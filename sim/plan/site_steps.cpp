@@ -16,9 +16,9 @@ using StepWords = std::span<const std::string_view>;
 constexpr std::array<std::string_view, 14> kStepNames = {
     "run",    "await", "settle", "follow", "enrol", "switch", "promote",
     "verify", "hasty", "link",   "remote", "skew",  "aim",    "drill"};
-constexpr std::array<std::string_view, 9> kSiteDrillNames = {
-    "rot",         "remove_tier", "fork",    "abandon", "delete_bucket",
-    "lose_copies", "damage_tier", "restore", "describe"};
+constexpr std::array<std::string_view, 10> kSiteDrillNames = {
+    "rot",         "remove_tier", "fork",    "abandon",  "delete_bucket",
+    "lose_copies", "damage_tier", "restore", "describe", "compare"};
 constexpr std::array<std::string_view, 6> kNodeFaultNames = {"kill",  "power",   "stop",
                                                              "pause", "isolate", "depose"};
 constexpr std::array<std::string_view, 5> kLinkFaultNames = {"down", "one_way", "silent", "reset",

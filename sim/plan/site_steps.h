@@ -61,6 +61,7 @@ enum class SiteDrill : uint8_t {
   kDamageTier,    // damage_tier: damaged objects of the tier are never served, and can be put back
   kRestore,       // restore: a restored marker of a lifecycle rule is still not copied
   kDescribe,      // describe: metadata that is replaced without rules is copied later
+  kCompare,       // compare: a comparison tells values of one size and date apart
 };
 
 struct SiteStep {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shard/types.h"
 #include "sim/faults/body_damage.h"
 
 namespace drumlin::sim {
@@ -13,6 +14,9 @@ namespace {
 constexpr Duration kUntilHealed = 1h;
 constexpr Duration kTierMoveTime = 12s;  // for a few objects; the drill asks nothing of their speed
 constexpr size_t kRecognizedBytes = 32;
+// A shard keeps a date that is ahead by less than LogTime::kTolerated.
+constexpr Duration kKeptStepBack = 8s;
+constexpr uint32_t kLargestFeedToFill = 65'536;
 
 }  // namespace
 
@@ -39,6 +43,7 @@ void SiteDrills::run(SiteClient& client, SiteDrill drill) {
   }
   if (!paired_) return;
   if (drill == SiteDrill::kRot) return damage_one_site(client);
+  if (drill == SiteDrill::kCompare) return compare_values(client);
   if (drill == SiteDrill::kRemoveTier) return remove_tier(client);
   paired_ = false;
   pair_.cluster(0).expect_other_role();
@@ -79,6 +84,43 @@ void SiteDrills::damage_one_site(SiteClient& client) {
          !std::ranges::includes(lost_before, bodies_without_intact_files(cluster))) {
     client.pause(1s);
   }
+}
+
+// After a step back of the clocks a shard's date stands still, so two values of a key get the same.
+// The standby has the first, and learns of the second only by a comparison. The clocks stay wrong.
+void SiteDrills::compare_values(SiteClient& client) {
+  const uint32_t feed_bytes = pair_.plan().feed_bytes;
+  if (feed_bytes == 0 || feed_bytes > kLargestFeedToFill || pair_.largest_skew() != Duration(0))
+    return;
+  const uint32_t primary = roles_.primary;
+  const std::string space = "/v1/kv/alike";
+  // A write that fails may still take effect, so none is repeated.
+  const auto put = [&](const std::string& key, const std::string& value) {
+    return client.ask(primary, "PUT", space + "/" + key, value).ok();
+  };
+  const std::string first(shard::kMaxValueInRecord + 1, 'a');
+  const std::string second(first.size(), 'b');
+  activity_ = "writes two values with one date";
+  until_ok(client, primary, "PUT", space + "?partitions=1");
+  pair_.skew(primary, -kKeptStepBack);
+  client.pause(2s);
+  if (!put("key", first)) return;
+  operator_.await_standby(client);
+  pair_.strike(LinkFault::kDown, kUntilHealed);
+  const bool is_replaced = put("key", second);
+  // The feed has the bytes only of values that are in their records.
+  const std::string filler(shard::kMaxValueInRecord, 'f');
+  for (size_t filled = 0; filled <= feed_bytes; filled += filler.size()) {
+    if (!put(std::to_string(filled), filler)) break;
+  }
+  for (int left = 10; left > 0; --left, client.pause(1s)) {
+    if (client.ask(primary, "GET", "/v1/site").says(R"("feed_overflowed":true)")) break;
+  }
+  pair_.heal();
+  activity_ = "waits for the comparison";
+  operator_.await_standby(client);
+  if (is_replaced && until_ok(client, other_site(primary), "GET", space + "/key").body != second)
+    pair_.verdict().safety("equal", "after a comparison, the standby has a value's former bytes");
 }
 
 // The primary moves all bodies to another tier while the standby cannot follow.

@@ -24,6 +24,7 @@ class SiteDrills {
 
  private:
   void damage_one_site(SiteClient& client);
+  void compare_values(SiteClient& client);
   void remove_tier(SiteClient& client);
   void detach_standby(SiteClient& client);
   void abandon_primary(SiteClient& client);
