@@ -11,6 +11,7 @@
 
 #include "base/text/text.h"
 #include "base/text/uri.h"
+#include "sim/check/body_names.h"
 #include "sim/check/recovery_checker.h"
 #include "sim/check/refusal_checker.h"
 #include "sim/faults/log_drill.h"
@@ -194,6 +195,7 @@ class OneRun {
     }
     own_step("compared the status and the metrics of the nodes with the truth");
     for (CheckedCluster* const site : sites_) {
+      if (!verdict_.violated()) check_body_names(site->cluster());
       if (!verdict_.violated())
         run_checkup(*world_, site->plan(), site->cluster(), site->present());
     }
