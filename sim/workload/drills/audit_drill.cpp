@@ -20,7 +20,11 @@ class AuditDrill {
   void run() {
     client_.await([&] { return client_.api(node_, "PUT", "/v1/kv/audited").ok(); }, "no namespace");
     client_.expect_api(200, node_, "GET", "/health/ready");
+    // A copy takes the plus for a space. It fails, but has a line all the same.
+    client_.s3(node_, "PUT", "/unaudited/copy", {}, {{"x-amz-copy-source", "unaudited/a+b"}});
     put_and_find("/v1/kv/audited/before");
+    client_.require(!has_text(text_of(kAuditFile), "unaudited/a+b"),
+                    "the audit file names another source than the one that a copy reads");
     const bool was_intact = is_intact();
     // A directory of its name makes each attempt to open the file fail.
     DRUMLIN_CHECK_OK(disk_.rename(kAuditFile, kRotatedAuditFile));
