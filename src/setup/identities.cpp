@@ -15,6 +15,9 @@ namespace {
 
 namespace json = boost::json;
 
+// The name under which kSuspendedPolicy is attached to a user or group.
+constexpr const char* kSuspensionName = "setup.in-progress";
+
 std::string name_document(const std::string& name) {
   return json::serialize(json::object{{"name", name}});
 }
@@ -42,15 +45,22 @@ Names names_in(const json::object& record, std::string_view member) {
   return out;
 }
 
-// What the statements of policies do.
+// What the statements of a policy or group do, and how this run changes them.
 struct Effects {
   bool allows = false;
   bool denies = false;
+  bool changes = false;
+  Stage last_removal = Stage::kCreate;  // until then it has statements that it will lose
 
   void add(const Effects& other) {
     allows = allows || other.allows;
     denies = denies || other.denies;
+    changes = changes || other.changes;
+    last_removal = std::max(last_removal, other.last_removal);
   }
+  // Whether one who gets or gives up these statements could meet some that were never meant for it.
+  // Within a stage, policies change first, then groups, and then users.
+  bool could_leak(bool added) const { return added ? last_removal > when_added() : changes; }
   Stage when_added() const {
     if (!denies) return Stage::kAllow;
     return allows ? Stage::kDenyAndAllow : Stage::kDeny;
@@ -86,7 +96,8 @@ class IdentityPlanner {
     for (const auto& [name, group] : wanted_.groups) {
       DRUMLIN_ASSIGN(const json::object record, find_or_create("group", name));
       plan_state("group", name, record, group.enabled);
-      DRUMLIN_TRY(plan_attachments("group", name, record, group.policies));
+      DRUMLIN_ASSIGN(const bool leaks, plan_attachments("group", name, record, group.policies));
+      plan_suspension("group", name, record, leaks);
     }
     for (const auto& [name, user] : wanted_.users)
       DRUMLIN_TRY(plan_user(name, user));
@@ -130,6 +141,8 @@ class IdentityPlanner {
     if (present) {
       step.what = "replace policy " + name;
       step.stage = before.denies && !after.denies ? before.when_removed() : after.when_added();
+      effects_[name].changes = true;
+      effects_[name].last_removal = step.stage;
     }
     plan_.push_back(std::move(step));
     return {};
@@ -146,18 +159,25 @@ class IdentityPlanner {
   // Of the policies that it has, and those that it will have.
   Result<Effects> effects_of_group(const std::string& name) {
     DRUMLIN_ASSIGN(const auto record, changes_.read_object("/v1/groups/" + segment(name)));
-    Names policies = names_in(record.value_or(json::object()), "policies");
+    const Names present = names_in(record.value_or(json::object()), "policies");
+    Effects out;
+    for (const std::string& policy : present) {
+      DRUMLIN_ASSIGN(const Effects each, effects_of_policy(whole_name(policy, name)));
+      out.add(each);
+    }
+    const auto note = [&](const std::string& policy, bool added) -> Status {
+      DRUMLIN_ASSIGN(const Effects each, effects_of_policy(whole_name(policy, name)));
+      out.add(each);
+      out.changes = true;
+      if (!added) out.last_removal = std::max(out.last_removal, each.when_removed());
+      return {};
+    };
     const std::string own(without_tenant(name));
     const bool in_default = tenant_of_name(name) == kDefaultTenant;
     for (const std::string& spelling : {name, "/" + own, std::string(kDefaultTenant) + "/" + own}) {
       const auto declared = wanted_.groups.find(spelling);
       if (declared != wanted_.groups.end() && (in_default || spelling == name))
-        policies.merge(declared->second.policies.value_or(Names()));
-    }
-    Effects out;
-    for (const std::string& policy : policies) {
-      DRUMLIN_ASSIGN(const Effects each, effects_of_policy(whole_name(policy, name)));
-      out.add(each);
+        DRUMLIN_TRY(change_set(present, declared->second.policies, name, note));
     }
     return out;
   }
@@ -176,10 +196,14 @@ class IdentityPlanner {
     return {};
   }
 
-  Status plan_attachments(const std::string& kind, const std::string& holder,
-                          const json::object& record, const std::optional<Names>& wanted) {
+  // Returns whether one of them could leak.
+  Result<bool> plan_attachments(const std::string& kind, const std::string& holder,
+                                const json::object& record, const std::optional<Names>& wanted) {
+    bool leaks = false;
     const auto attach = [&](const std::string& policy, bool added) -> Status {
+      if (without_tenant(policy) == kSuspensionName) return {};
       DRUMLIN_ASSIGN(const Effects effects, effects_of_policy(whole_name(policy, holder)));
+      leaks = leaks || effects.could_leak(added);
       plan_.push_back(
           {added ? effects.when_added() : effects.when_removed(),
            fmt::format("{} policy {} {} {} {}", added ? "attach" : "detach", policy,
@@ -188,7 +212,29 @@ class IdentityPlanner {
            fmt::format("/v1/{}s/{}/policies/{}", kind, segment(holder), segment(policy))});
       return {};
     };
-    return change_set(names_in(record, "policies"), wanted, holder, attach);
+    DRUMLIN_TRY(change_set(names_in(record, "policies"), wanted, holder, attach));
+    return leaks;
+  }
+
+  // No order of steps prevents all leaks: two users may exchange two policies that both change.
+  // It also ends a suspension that a failed run has left. A new user or group is not in use yet.
+  void plan_suspension(const std::string& kind, const std::string& holder,
+                       const json::object& record, bool leaks) {
+    const bool suspended = std::ranges::any_of(names_in(record, "policies"), [](const auto& each) {
+      return without_tenant(each) == kSuspensionName;
+    });
+    if (!suspended && (!leaks || record.empty())) return;
+    const std::string target =
+        fmt::format("/v1/{}s/{}/policies/{}", kind, segment(holder), kSuspensionName);
+    if (!suspended) {
+      const std::string policy = whole_name(kSuspensionName, holder);
+      if (suspensions_.insert(policy).second) {
+        plan_.push_back({Stage::kCreate, "set policy " + policy, "PUT",
+                         "/v1/policies/" + segment(policy), kSuspendedPolicy});
+      }
+      plan_.push_back({Stage::kSuspend, fmt::format("suspend {} {}", kind, holder), "PUT", target});
+    }
+    plan_.push_back({Stage::kUnlock, fmt::format("resume {} {}", kind, holder), "DELETE", target});
   }
 
   void plan_state(const std::string& kind, const std::string& name, const json::object& record,
@@ -204,9 +250,10 @@ class IdentityPlanner {
   Status plan_user(const std::string& name, const User& wanted) {
     DRUMLIN_ASSIGN(const json::object record, find_or_create("user", name));
     plan_state("user", name, record, wanted.enabled);
-    DRUMLIN_TRY(plan_attachments("user", name, record, wanted.policies));
+    DRUMLIN_ASSIGN(bool leaks, plan_attachments("user", name, record, wanted.policies));
     const auto join = [&](const std::string& group, bool added) -> Status {
       DRUMLIN_ASSIGN(const Effects effects, effects_of_group(group));
+      leaks = leaks || effects.could_leak(added);
       plan_.push_back({added ? effects.when_added() : effects.when_removed(),
                        fmt::format("{} user {} {} group {}", added ? "add" : "remove", name,
                                    added ? "to" : "from", group),
@@ -216,6 +263,7 @@ class IdentityPlanner {
     };
     DRUMLIN_TRY(
         change_set(names_in(record, "groups"), listed_groups(wanted.groups, name), name, join));
+    plan_suspension("user", name, record, leaks);
     if (!wanted.keys) return {};
     return plan_keys(changes_, name, items_in(record, "keys"), *wanted.keys, plan_);
   }
@@ -224,6 +272,7 @@ class IdentityPlanner {
   const Declaration& wanted_;
   bool keeps_given_ = false;
   std::map<std::string, Effects> effects_;  // by policy: of its present and its declared text
+  Names suspensions_;  // the policies that the plan stores: one for each tenant
   Plan plan_;
 };
 

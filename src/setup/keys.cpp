@@ -12,9 +12,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr const char* kSuspendedPolicy =
-    R"({"Statement": {"Sid": "SetUpInProgress", "Effect": "Deny", "Action": "*", "Resource": "*"}})";
-
 Result<bool> has_secret(Changes& changes, const std::string& key, const std::string& secret) {
   DRUMLIN_ASSIGN(const auto answer,
                  changes.read("/v1/keys/" + segment(key) + "/check", "POST",
@@ -81,7 +78,6 @@ class KeyPlanner {
     json::object early = is_first_policy ? std::exchange(body, {}) : json::object();
     if (!same_secret) early["secret_key"] = wanted.secret;
     if (!early.empty()) update(Stage::kLock, early);
-    // Unlike a disabled key, this is undone by the next run if this one fails.
     if (body.contains("policy")) {
       plan_.push_back({Stage::kSuspend, "suspend key " + key_, "POST", path() + "/update",
                        json::serialize(json::object{{"policy", kSuspendedPolicy}})});

@@ -15,7 +15,7 @@ namespace drumlin::setup {
 enum class Stage : uint8_t {
   kCreate,   // creates what is not in use yet
   kLock,     // disables users, groups and keys, deletes keys, and replaces secrets
-  kSuspend,  // keys that wait for another policy; skipped unless one of the next six has steps
+  kSuspend,  // keys, users and groups; skipped unless one of the next six has steps
   kDeny,
   kDenyAndAllow,
   kAllow,
@@ -25,6 +25,11 @@ enum class Stage : uint8_t {
   kKeys,
   kUnlock,
 };
+
+// While it applies to a key, user or group, that can do nothing. Unlike the state "disabled", it is
+// undone by the next run if this one fails.
+inline constexpr const char* kSuspendedPolicy =
+    R"({"Statement": {"Sid": "SetUpInProgress", "Effect": "Deny", "Action": "*", "Resource": "*"}})";
 
 struct Step {
   Stage stage;

@@ -110,6 +110,33 @@ class Keys(WithSetUp):
             "detach policy a-APP from user APP", "enable user APP"])
 
 
+class ChangingGroupsAndPolicies(WithSetUp):
+    """The run fails between its additions and its removals. Then it is corrected."""
+
+    def check(self, before: str, after: str, rights: str) -> None:
+        bucket = self.shared_bucket()
+        key = f"\nkeys = [{{ access_key = 'APP', secret_key = '{SECRET}' }}]\n"
+        self.apply(before + key)
+        self.apply(after + key + "[users.z-APP]\npolicies = ['unknown']", code=1)
+        self.assertNotIn("w", self.rights(self.client(self.user), bucket))
+        self.apply(after + key)
+        self.assertEqual(self.rights(self.client(self.user), bucket), rights)
+        self.assertEqual(self.apply(after + key), ["nothing to change"])
+
+    def test_one_who_leaves_a_group_does_not_get_its_new_rights(self) -> None:
+        text = "[groups.APP]\npolicies = ['{}']\n[users.APP]\ngroups = {}"
+        self.check(text.format("readonly", ["APP"]), text.format("readwrite", []), "")
+
+    def test_one_who_joins_a_group_does_not_get_its_old_rights(self) -> None:
+        text = "[groups.APP]\npolicies = ['{}']\n[users.APP]\ngroups = {}"
+        self.check(text.format("readwrite", []), text.format("readonly", ["APP"]), "r")
+
+    def test_a_group_that_gives_up_a_policy_does_not_get_its_new_text(self) -> None:
+        text = "[policies.APP]\ndocument = '{}'\n[groups.APP]\npolicies = ['{}']\n[users.APP]\ngroups = ['APP']"
+        writes = json.dumps(policy_of(allow("s3:PutObject")))
+        self.check(text.format(READS, "APP"), text.format(writes, "readonly"), "r")
+
+
 class Restart(unittest.TestCase):
     def test_a_disabled_key_stays_disabled_and_an_expired_one_stays_away(self) -> None:
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "setup.toml"
