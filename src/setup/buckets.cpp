@@ -2,18 +2,26 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/hash/digest.h"
+#include "base/search.h"
 #include "setup/changes.h"
 #include "xml/element.h"
 
 namespace drumlin::setup {
 namespace {
 
+// In other elements, such as a prefix or the value of a tag, "false" is a text like any other.
+constexpr std::array<std::string_view, 6> kDocumentSwitches = {
+    "BlockPublicAcls",  "BlockPublicPolicy",         "BucketKeyEnabled",
+    "IgnorePublicAcls", "ExpiredObjectDeleteMarker", "RestrictPublicBuckets"};
+
 // Removes what the server adds to a document: ids that were left out, and switches that are off.
 void remove_defaults(XmlElement& element, bool ids) {
   std::erase_if(element.children, [ids](const XmlElement& each) {
-    return each.text == "false" || (ids && (each.name == "ID" || each.name == "Id"));
+    return (each.text == "false" && contains(kDocumentSwitches, each.name)) ||
+           (ids && (each.name == "ID" || each.name == "Id"));
   });
   for (XmlElement& each : element.children)
     remove_defaults(each, ids);

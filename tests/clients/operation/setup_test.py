@@ -145,6 +145,12 @@ class Apply(WorldTest):
             self.assertIn(said, self.apply("[buckets.never]\n" + text, code=2)[0])
         self.assert_error("404", 404, self.s3.head_bucket, Bucket="never")
 
+    def test_a_prefix_named_false_is_no_switch(self) -> None:
+        text = "[buckets.answers]\nlifecycle.Rule = [{ Status = 'Enabled', Filter.Prefix = '%s', Expiration.Days = 1 }]"
+        self.apply(text % "")
+        self.assertEqual(self.apply(text % "false"), ["set lifecycle of bucket answers"])
+        self.assertEqual(self.apply(text % "false"), ["nothing to change"])
+
     def test_a_refused_change_is_named(self) -> None:
         said = self.apply("[users.lonely]\npolicies = ['missing']\n"
                           "keys = [{access_key = 'k', secret_key_file = 'secret'}]", code=1)
