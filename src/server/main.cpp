@@ -229,6 +229,18 @@ bool report_unknown_flag(const ResolvedCommand& at, const std::vector<std::strin
   return false;
 }
 
+// CLI11 would drop the argument "++", which for it ends a subcommand.
+bool has_bare_pluses(const Command& command, int argc, char** argv) {
+  for (int i = 1; i < argc && std::string_view(argv[i]) != "--"; ++i) {
+    const auto takes_it = [&](const Flag& flag) {
+      return flag.value != Value::kNone && !flag.name.empty() && flag.name == argv[i - 1];
+    };
+    if (std::string_view(argv[i]) == "++" && std::ranges::none_of(command.flags, takes_it))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -264,6 +276,10 @@ int main(int argc, char** argv) {
     char** const dashes = std::find(argv, argv + argc, std::string_view("--"));
     args.after_dashes.assign(std::min(dashes + 1, argv + argc), argv + argc);
     argc = static_cast<int>(dashes - argv);
+  }
+  if (has_bare_pluses(at.command, argc, argv)) {
+    std::fputs("drumlin: put -- before the argument ++\n", stderr);
+    return kUsage;
   }
   try {
     app.parse(argc, argv);

@@ -21,11 +21,6 @@ constexpr const char* kRestoreExamples =
     "  drumlin restore /mnt/backup             the latest cut, into a new cluster\n"
     "  drumlin restore /mnt/backup --at 2026-12-24T18:30Z --bucket photos=photos-before\n";
 
-// An unset shell variable must not turn encryption or a retention rule off.
-std::string refuse_empty_value(const std::string& value) {
-  return value.empty() ? "the value is empty" : "";
-}
-
 void add_place_flags(CLI::App& command, BackupPlace& own, const char* names) {
   add_argument(command, "PLACE", own.place, "a directory, or s3://BUCKET/PREFIX");
   add_remote_flags(command, "--s3", "the S3 server that has the backup", own.remote);
@@ -103,6 +98,7 @@ CommandAction declare_restore(CLI::App& command) {
   command
       .add_option("--at", own->at, "restore a point in time between the first cut and the latest")
       ->type_name("TIME")
+      ->check(refuse_empty_value)
       ->excludes(cut);
   return [own](const Settings& settings) { return run_restore(settings, *own); };
 }

@@ -37,6 +37,10 @@ CLI::Validator duration_in_seconds(uint32_t min, uint32_t max) {
   return {convert, ""};
 }
 
+std::string refuse_empty_value(const std::string& value) {
+  return value.empty() ? "the value is empty" : "";
+}
+
 void add_sources(CLI::App& command, Sources& sources) {
   command.add_option("--config", sources.config_file, "the node's configuration file, in TOML")
       ->type_name("FILE");

@@ -60,6 +60,8 @@ CLI::Option* add_argument(CLI::App& command, const char* name, T& value, const c
 }
 // For transform(): turns a duration such as 5m, or a number of seconds, into seconds.
 CLI::Validator duration_in_seconds(uint32_t min, uint32_t max);
+// For check(): an unset shell variable must not turn a condition, a limit or encryption off.
+std::string refuse_empty_value(const std::string& value);
 // Adds --config, --data, --listen, --port and --set.
 void add_sources(CLI::App& command, Sources& sources);
 void add_json(CLI::App& command, Arguments& args);

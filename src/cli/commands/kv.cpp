@@ -99,6 +99,7 @@ void add_get_options(CLI::App& get, KvCommand& own) {
           ->type_name("DURATION");
   get.add_option("--changed-from", own.changed_from,
                  "wait until the key no longer has this version (see list --json)")
+      ->check(refuse_empty_value)
       ->needs(wait)
       ->type_name("N");
 }
@@ -178,6 +179,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
       put.add_option("VALUE", own.value, "up to 1 MiB; put -- before a value that begins with -")
           ->type_name("");
   put.add_option("--file", own.command.file, "take the value from this file")
+      ->check(refuse_empty_value)
       ->type_name("FILE")
       ->excludes(value);
   CLI::App& counter = add("add", "add to a key's decimal number, and print the sum", "KEY");
@@ -196,6 +198,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
         several.add_option("VALUE", own.value, "the request; default: standard input")
             ->type_name("");
     several.add_option("--file", own.command.file, "take the request from this file")
+        ->check(refuse_empty_value)
         ->type_name("FILE")
         ->excludes(request);
   }
@@ -208,6 +211,7 @@ void add_kv(CLI::App& app, Arguments& args, KvFlags& own) {
     write
         ->add_option("--if-version", own.command.if_version,
                      "require this version of the key (see list --json); 0: the key must not exist")
+        ->check(refuse_empty_value)
         ->needs(write->get_option("KEY"))
         ->type_name("N");
   }

@@ -25,6 +25,7 @@ void add_site_follow(CLI::App& group, Arguments& args, FollowFlags& own) {
   follow
       .add_option("--max-lag", own.max_lag,
                   "the primary takes no writes while the standby is further behind; 0: no limit")
+      ->check(refuse_empty_value)
       ->type_name("DURATION");
   follow.add_flag("--plain-http", own.plain_http, "allow URLs without TLS to other machines");
   follow.add_flag("--discard-lost", own.discard_lost,

@@ -36,6 +36,7 @@ CLI::Option* add_source_flags(CLI::App& command, ImportCommand& own) {
       .add_option("--iam", own.iam,
                   "also create the users, keys, groups and policies in this archive of `mc admin "
                   "cluster iam export`")
+      ->check(refuse_empty_value)
       ->type_name("FILE")
       ->needs(from);
   command.add_flag("--delete", own.remove, "delete copies whose original was deleted")->needs(from);
@@ -92,6 +93,7 @@ CommandAction declare_import(CLI::App& command) {
   CLI::Option* const into =
       command
           .add_option("--into", own->into, "the bucket for all keys; default: as in the archive")
+          ->check(refuse_empty_value)
           ->type_name("NAME[/PREFIX]");
   command.add_flag("--kv", own->into_namespace, "--into names a namespace of the key-value API")
       ->needs(into);

@@ -107,6 +107,18 @@ class KvTest(WorldTest):
         self.assertEqual(self.curl(space + "a%20b"), b"of a b")
         self.assertEqual(self.curl("--path-as-is", space + "a/../b"), b"of a/../b")
 
+    def test_no_argument_is_dropped(self) -> None:
+        self.kv("create", "arguments")
+        self.kv("put", "arguments", "k", "kept")
+        self.kv("put", "arguments", "k", "lost", "--if-version", "", fails=2)
+        self.kv("delete", "arguments", "k", "--if-version", "", fails=2)
+        self.kv("put", "arguments", "k", "--file", "", fails=2)
+        self.kv("put", "arguments", "k", "++", fails=2)
+        self.assertEqual(self.kv("get", "arguments", "k"), b"kept")
+        self.kv("put", "arguments", "--", "++", "++")
+        self.assertEqual(self.kv("get", "arguments", "--", "++"), b"++")
+        self.assertEqual(self.kv("delete", "arguments", "--prefix", "++"), b"1\n")
+
     def test_s3_clients_see_nothing(self) -> None:
         self.kv("create", "hidden")
         bucket = self.bucket()
