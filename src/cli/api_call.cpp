@@ -97,6 +97,11 @@ int print_error(const Status& status) {
   return 1;
 }
 
+Status flush_output() {
+  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return {};
+  return {Code::kIo, "the output is incomplete: its disk is full or fails, or its pipe is closed"};
+}
+
 int run_client(const std::function<int(Runtime&)>& command) {
   host::Host::Options options;  // without a data directory: this is only a client
   auto created = host::Host::create(options);

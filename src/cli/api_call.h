@@ -53,6 +53,8 @@ int ask_and_confirm(const Settings& settings, const ApiRequest& request, const s
 
 // The reason on standard error. 1.
 int print_error(const Status& status);
+// kIo: something that was printed to standard output is lost, as on a full disk.
+Status flush_output();
 
 // Detects a node restart while a task is polled.
 class RestartDetector {

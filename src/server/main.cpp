@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/api_call.h"
 #include "cli/commands/commands.h"
 #include "cli/shell/command.h"
 #include "cli/shell/completion.h"
@@ -292,5 +293,9 @@ int main(int argc, char** argv) {
       return kUsage;
     return app.exit(e) == 0 ? 0 : kUsage;
   }
-  return args.run();
+  const int code = args.run();
+  // A server's exit code tells its service manager only how the node has ended.
+  if (code != 0 || at.path == "drumlin server") return code;
+  const drumlin::Status printed = flush_output();
+  return printed.ok() ? 0 : print_error(printed);
 }

@@ -49,7 +49,6 @@ std::string print(std::string_view answer, bool as_json) {
       fmt::print("{}\n", format_change(AnyAnswer{said}));
     }
   }
-  std::fflush(stdout);
   return next;
 }
 
@@ -66,6 +65,7 @@ Status follow(Runtime& runtime, const Settings& settings, const WatchCommand& co
     const auto answer = ask_api(runtime, settings, "GET", target + after);
     if (answer.ok()) {
       cursor = print(*answer, command.json);
+      DRUMLIN_TRY(flush_output());
       answered = true;
       continue;
     }

@@ -119,6 +119,16 @@ class KvTest(WorldTest):
         self.assertEqual(self.kv("get", "arguments", "--", "++"), b"++")
         self.assertEqual(self.kv("delete", "arguments", "--prefix", "++"), b"1\n")
 
+    def test_output_that_is_lost_is_an_error(self) -> None:
+        self.kv("create", "output")
+        self.kv("put", "output", "k", stdin=bytes(100_000))
+        for words in (["get", "output", "k"], ["list", "output"], ["watch", "output", "--json"]):
+            with open("/dev/full", "wb") as full:
+                done = subprocess.run([BINARY, "kv", *words, "--config", self.world.nodes[0].config], stdout=full,
+                                      stderr=subprocess.PIPE, timeout=60, check=False)
+            self.assertEqual(done.returncode, 1, words)
+            self.assertIn(b"the output is incomplete", done.stderr)
+
     def test_s3_clients_see_nothing(self) -> None:
         self.kv("create", "hidden")
         bucket = self.bucket()
