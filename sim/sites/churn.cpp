@@ -62,7 +62,8 @@ class Changes {
       const std::string content = random_content(rng_);
       auto headers = one_header("x-amz-meta-color", std::to_string(rng_.below(4)));
       // An id passes from a deleted version to a new one, perhaps within one cut.
-      if (rng_.chance(1, 8)) headers.append("x-amz-drumlin-source-version-id", "imported");
+      if (rng_.chance(1, 8))
+        headers.append("x-amz-drumlin-source-version-id", std::string(32, 'i'));
       if (ask("PUT", object, content, headers).says("NoSuchBucket"))
         ask("PUT", object.substr(0, object.rfind('/')));
     }

@@ -60,7 +60,8 @@ Topic versions() {
            {"DELETE /box/⟨a|a|b⟩?versionId=⟨$0|$1|$2|null⟩"},
            {"DELETE /box/a?versionId=$0⟨| If-Match:\"9dd4e461268c8034f5c8564e155c67a6\"⟩"},
            {"PUT /box/⟨a|b⟩ x-amz-copy-source:/box/a?versionId=$⟨0|1⟩", false},
-           {"PUT /box/a x-amz-drumlin-source-version-id:⟨null|imported⟩ -- ⟨x|y⟩"}}};
+           {"PUT /box/a x-amz-drumlin-source-version-id:⟨null|11111111-1111-1111-1111-111111111111⟩"
+ " -- ⟨x|y⟩"}}};
 }
 
 Topic locks() {
