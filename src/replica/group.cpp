@@ -234,6 +234,8 @@ Result<QueryReply> Group::query(const QueryRequest& request, Instant deadline) {
     reply = answer(request, deadline, packed);
     if (is_damaged_here()) reply = Status(Code::kUnavailable, reply.status().message());
   }
+  if (packed.met_absent_body && loop_.bodies() != nullptr)
+    loop_.bodies()->body_absent(static_cast<uint32_t>(id_.value()));
   // The answer came from a wrong state.
   if (state != life_.states_discarded()) return not_leader({});
   if (reply.ok() && services_.watch != nullptr) services_.watch->read_served(id_, index, applied());

@@ -44,6 +44,10 @@ class MapBodies final : public bodies::BodyStore {
     if (first >= bytes->size()) return Blob();
     return Blob(bytes->substr(first, count));
   }
+  Result<Blob> collect(const bodies::BodyKey& /*id*/,
+                       const Candidates& /*candidates*/) const override {
+    return Status(Code::kNotFound, "no pieces");
+  }
 };
 
 class Storage {

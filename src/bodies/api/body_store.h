@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,13 @@ class BodyStore {
   // needed.
   virtual Result<Blob> read(const BodyKey& id, uint64_t first, uint64_t count,
                             const kv::View& view) const = 0;
+
+  // Offers values that may be the piece with this key, of any generation, until one is accepted.
+  // Returns whether one was.
+  using Accept = std::function<bool(std::string_view value)>;
+  using Candidates = std::function<bool(const PieceKey& key, const Accept& accept)>;
+  // Builds a whole body from candidates that match their checksums. kNotFound: a piece has none.
+  virtual Result<Blob> collect(const BodyKey& id, const Candidates& candidates) const = 0;
 };
 
 }  // namespace drumlin::bodies

@@ -15,8 +15,6 @@
 //   8 MiB      6.5 ms   6.0 ms    6.2 ms    6.0 ms  4.4 ms
 #pragma once
 
-#include <functional>
-
 #include "base/buffer_pool.h"
 #include "bodies/api/body_store.h"
 
@@ -31,11 +29,7 @@ class KvBodyStore final : public BodyStore {
   static constexpr size_t kHeaderBytes = 12;
   static uint64_t size_of(std::string_view value);  // of the whole body
 
-  // Offers values that may be the piece with this key, of any generation, until one is accepted.
-  // Returns whether one was.
-  using Accept = std::function<bool(std::string_view value)>;
-  using Candidates = std::function<bool(const PieceKey& key, const Accept& accept)>;
-  // Builds a whole body from candidates that match their checksums. kNotFound: a piece has none.
+  // As collect(), which needs no store.
   static Result<Blob> assemble(const BodyKey& id, const Candidates& candidates);
 
   Status put(const BodyKey& id, const Blob& bytes, kv::Batch& batch) override;
@@ -43,6 +37,9 @@ class KvBodyStore final : public BodyStore {
   Result<bool> has(const BodyKey& id, const kv::View& view) const override;
   Result<Blob> read(const BodyKey& id, uint64_t first, uint64_t count,
                     const kv::View& view) const override;
+  Result<Blob> collect(const BodyKey& id, const Candidates& candidates) const override {
+    return assemble(id, candidates);
+  }
 
  private:
   Result<Blob> read_pieces(const BodyKey& id, uint64_t first, uint64_t end,

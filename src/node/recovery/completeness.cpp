@@ -68,6 +68,12 @@ std::string Completeness::why_incomplete() {
   if (!replicas.missing_bodies().settled()) {
     return "bodies are being checked and fetched";
   }
+  // After a salvage with losses the files stay in any case, and release() says so.
+  if (suspect && parts_.storage.quarantine->losses_file().empty() &&
+      replicas.repair().may_have_absent()) {
+    return "small bodies are being checked and fetched; if that lasts, `drumlin admin verify` "
+           "names the objects to upload again or delete";
+  }
   return {};
 }
 

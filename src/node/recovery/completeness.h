@@ -6,7 +6,8 @@
 //
 //   - every shard has a state, and has lost no entries,
 //   - it has applied all that its log had by then,
-//   - and every large body of that state has all its chunks here.
+//   - every large body of that state has all its chunks here,
+//   - and, if there is a quarantine, every inline body has its pieces.
 //
 // Without a quarantine nothing suggests damage, and a node whose disk is nearly full must free
 // space before it can catch up. Then it is enough that no state and no chunk is known to be lost.

@@ -30,6 +30,8 @@ class ChunkTracker {
   // Compares the shard's chunks with its state, after the state was replaced or when an operator
   // asks. Repair then retries the bodies that it had given up.
   virtual void reconcile(uint32_t shard) = 0;
+  // A read has met an inline body without pieces.
+  virtual void body_absent(uint32_t shard) = 0;
 
   // These yield.
 

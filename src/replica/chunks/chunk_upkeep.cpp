@@ -137,6 +137,8 @@ void ChunkUpkeep::reconcile_postponed() {
 
 void ChunkUpkeep::reconcile(uint32_t shard) {
   repair_.retry_given_up(shard);
+  // A snapshot lacks what its sender lacks, and a damaged store may have the last copy of that.
+  if (services_.former_body) repair_.look_for_absent(shard);
   schedule_reconcile(shard, /*unknown=*/true);
 }
 

@@ -55,6 +55,7 @@ class ChunkUpkeep final : public ChunkTracker {
   void coded(uint32_t shard, const std::vector<uint64_t>& bodies) override;
   void held(uint32_t shard) override { leftovers_.look_soon(shard); }
   void reconcile(uint32_t shard) override;
+  void body_absent(uint32_t shard) override { repair_.look_for_absent(shard); }
   Status await_bodies_of(const SnapshotPart& part) override {
     const Group& group = *groups_.at(GroupId(part.shard));
     return gate_.applies_to(group) ? gate_.await_bodies_of(group, part) : Status();

@@ -33,8 +33,10 @@ Result<Blob> InlineReader::read(const shard::BodyId& id, uint64_t size, uint64_t
     if (member && member->size == size) return read_packed({name, *member}, first, count);
   }
   auto body = store_.read({id.shard, keys.generation(), id.index, id.ordinal}, first, count, view_);
-  if (body.is(Code::kNotFound))
+  if (body.is(Code::kNotFound)) {
+    packed_.met_absent_body = true;
     return Status(Code::kCorrupt, "a body is missing: " + body.status().message());
+  }
   if (body.ok() && body->size() != count)
     return Status(Code::kCorrupt, "a body is shorter than its record says");
   return body;

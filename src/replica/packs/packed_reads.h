@@ -16,7 +16,8 @@ namespace drumlin::replica {
 struct PackedReads {
   // Of the last pass. Unless it is empty, that pass has no valid answer.
   std::vector<shard::PlacedBody> wanted;
-  bool met_lost_body = false;                         // in the last pass
+  bool met_lost_body = false;    // in the last pass
+  bool met_absent_body = false;  // with neither pieces nor a member row, in any pass
   std::map<shard::PackMember, Result<Blob>> fetched;  // kCorrupt, kUnavailable
 };
 

@@ -59,6 +59,7 @@ Repair::Repair(Services& services, Loop& loop, const Groups& groups, Space& spac
                                                  "Pieces of bodies that were found damaged")) {}
 
 void Repair::run(Cancellation& stop) {
+  services_.runtime.spawn("absent bodies", [this, &stop] { watch_absent(stop); });
   fan_out(services_.runtime, "repair", kRepairWorkers, kRepairWorkers,
           [this, &stop](size_t worker) { work(stop, /*restores_pieces=*/worker == 0); });
 }
@@ -544,19 +545,25 @@ Repair::Found Repair::store_piece(const std::string& key, const std::string& val
   return Found::kFetched;
 }
 
+Repair::Found Repair::ask_for_piece(const bodies::PieceKey& piece, Instant deadline,
+                                    const std::function<Found(const Blob& value)>& take) {
+  const RowRequest request{piece.body.shard, piece.body.generation == bodies::BodyKey::kChunks,
+                           piece.encode().substr(bodies::PieceKey::kGenerationEnd)};
+  return ask(request.shard, request, kPieceFetchTimeout, deadline, [&](const Result<Blob>& answer) {
+    if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
+    return answer.ok() ? take(*answer) : Found::kNotYet;
+  });
+}
+
 Repair::Found Repair::restore(const std::string& key, Instant deadline) {
   const auto piece = bodies::PieceKey::decode(key);
   if (!piece || !groups_.contains(GroupId(piece->body.shard))) return Found::kNowhere;
   if (const auto file = damaged_file_of(key)) return restore_file(*file, deadline);
+  if (absent_.contains(key)) return fetch_absent(key, piece->body, deadline);
   // The file was repaired or removed meanwhile, or the rows have moved to a file.
   if (piece->body.generation == bodies::BodyKey::kChunks && !needs_repair(key)) return Found::kGone;
-  const RowRequest request{piece->body.shard, piece->body.generation == bodies::BodyKey::kChunks,
-                           key.substr(bodies::PieceKey::kGenerationEnd)};
-  const auto take = [&](const Result<Blob>& answer) {
-    if (answer.is(Code::kNotFound) || answer.is(Code::kCorrupt)) return Found::kNowhere;
-    return answer.ok() ? store_piece(key, std::string(answer->view())) : Found::kNotYet;
-  };
-  const Found found = ask(request.shard, request, kPieceFetchTimeout, deadline, take);
+  const auto take = [&](const Blob& value) { return store_piece(key, std::string(value.view())); };
+  const Found found = ask_for_piece(*piece, deadline, take);
   if (found != Found::kNowhere) return found;
   // The other site has other keys, so it sends the whole body or chunk.
   const auto theirs = ask_other_site(piece->body, deadline);
@@ -628,7 +635,7 @@ std::vector<std::string> Repair::unrepairable() {
     }
   });
   for (const std::string& key : whole) {
-    if (!damaged_file_of(key)) unrepairable_.erase(key);
+    if (!damaged_file_of(key) && !absent_.contains(key)) unrepairable_.erase(key);
   }
   // A pack that has lost members since is named anew: they were deleted, or are in another pack.
   std::vector<std::string> outdated;
@@ -655,7 +662,9 @@ std::vector<std::string> Repair::unrepairable() {
 
 Result<std::string> Repair::piece(uint32_t shard, bool chunk, std::string_view suffix) {
   const auto group = groups_.find(GroupId(shard));
-  if (group == groups_.end()) return Status(Code::kNotFound, "not a replica");
+  // The shard's present history may have another body under the name of one that is set aside.
+  if (group == groups_.end() || group->second->life().set_aside())
+    return Status(Code::kNotFound, "not a replica");
   const shard::Keys keys =
       chunk ? shard::Keys(shard, bodies::BodyKey::kChunks) : group->second->applier().keys();
   const std::string key = keys.all() + std::string(suffix);

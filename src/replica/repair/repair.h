@@ -2,14 +2,16 @@
 //
 //   a large body lacks chunks   this replica was down when they were sent, or its disk is new
 //   a piece is damaged          its value does not match its checksum (bodies/kv, drives)
+//   an inline body is absent    it has an owner, but salvage has not found its pieces
 //
 // Each other replica is asked once, those known to be up first. After a second without an answer
 // the next is asked too. If none has the bytes, the job is given up for ten minutes. If a drive
 // that is away may have them, the body is awaited instead, and its shard keeps all its replicas.
 // What no replica has is requested from the other site, if there is one.
-// Bytes are accepted only if they match the checksum in this node's own metadata. Damaged metadata
-// is not repaired here: the whole kv is then quarantined and rebuilt from the other replicas, and
-// the chunks that are still intact on this disk are adopted instead of fetched.
+// Bytes are accepted only if they match the checksum in this node's own metadata, or for an absent
+// body that of their piece. Damaged metadata is not repaired here: the whole kv is then quarantined
+// and rebuilt from the other replicas, and the chunks that are still intact on this disk are
+// adopted instead of fetched.
 //
 // All calls run on the reactor; those that yield say so.
 #pragma once
@@ -28,6 +30,7 @@
 #include "replica/group.h"
 #include "replica/repair/missing_bodies.h"
 #include "replica/services.h"
+#include "shard/packs/types.h"
 
 namespace drumlin::replica {
 
@@ -110,6 +113,18 @@ class Repair {
   // No file is missing or short any more. Yields.
   void forget_lost_pieces();
 
+  // --- Absent inline bodies. Once found, they count as damaged pieces. A search reads all objects
+  // of a shard, so it runs by itself only while a damaged store is set aside, or bodies are absent.
+
+  // Searches the shard in the background. Does not yield.
+  void look_for_absent(uint32_t shard, Duration delay = {});
+  // Searches all shards, and fetches what it finds. Returns the number of bodies that are neither
+  // restored nor unrepairable, as when a replica is down. Yields. kCorrupt, kIo, kUnavailable.
+  Result<size_t> restore_absent();
+  bool has_absent() const { return !absent_.empty(); }
+  // Whether any are known, or a search is due or runs.
+  bool may_have_absent() const { return !absent_due_.empty() || finding_absent_.locked(); }
+
   // Counts since the start, of both kinds.
   struct Tally {
     uint64_t found = 0;
@@ -169,6 +184,12 @@ class Repair {
   Found store_piece(const std::string& key, const std::string& value);
   void collect_damaged();
   Found restore(const std::string& key, Instant deadline);
+  Found ask_for_piece(const bodies::PieceKey& piece, Instant deadline,
+                      const std::function<Found(const Blob& value)>& take);
+  void watch_absent(Cancellation& stop);
+  Status find_absent(uint32_t shard);
+  void queue_absent(uint32_t shard, std::map<std::string, uint64_t> sizes);
+  Found fetch_absent(const std::string& key, const bodies::BodyKey& body, Instant deadline);
   bool needs_repair(const std::string& key);
   void log_unrepairable(std::vector<std::string> keys);
 
@@ -199,6 +220,12 @@ class Repair {
   observe::Counter& adopted_;
   observe::Counter& repaired_;
   observe::Counter& damaged_;
+  std::map<std::string, uint64_t> absent_;  // sizes of bodies, by the key of their first piece
+  // By shard: the sizes of those that were fetched since its last search, and when the next is due.
+  std::map<uint32_t, std::map<shard::InlineId, uint64_t>> absent_fetched_;
+  std::map<uint32_t, Instant> absent_due_;
+  WaitQueue absent_wanted_{services_.runtime.scheduler(), services_.runtime.clock()};
+  Mutex finding_absent_{services_.runtime.scheduler(), services_.runtime.clock()};
 };
 
 }  // namespace drumlin::replica

@@ -104,6 +104,7 @@ uint64_t Scrub::begin() {
 
 void Scrub::scrub(Cancellation& stop) {
   report_ = {report_.number + 1, true, 0, 0, 0, 0, 0};
+  repair_.restore_absent().status().ignore();  // damaged rows are reported when they are read below
   const Repair::Tally before = repair_.tally();
   if (!position_.next.empty()) services_.runtime.probe("scrub.resumed");
   std::set<drives::FileId> fragments;  // damaged ones, which their leaders rebuild

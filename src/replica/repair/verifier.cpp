@@ -75,6 +75,7 @@ void Verifier::run(const std::vector<Group*>& held) {
   if (files != nullptr && files->drives().changes() != drive_changes)
     report_.unchecked.emplace_back("the files of a drive that came or went during the check");
   repair_.rename_unrepairable();
+  check_inline_bodies();
   report_.unrepairable = repair_.unrepairable();
   report_.lost_rows = repair_.lost_rows();
   report_.running = false;
@@ -125,6 +126,17 @@ bool Verifier::check_files() {
   if (!report_.files.error.empty())
     report_.unchecked.push_back("the files of bodies: " + report_.files.error);
   return true;
+}
+
+void Verifier::check_inline_bodies() {
+  const Result<size_t> open = repair_.restore_absent();
+  if (!open.ok() && report_.wrong.empty())
+    report_.unchecked.push_back("whether all small bodies are here: " + open.status().message());
+  if (open.ok() && *open > 0) {
+    report_.unchecked.push_back(fmt::format(
+        "{} small bodies that are missing here: start all nodes, and make room on this one",
+        *open));
+  }
 }
 
 // Returns false if the node stops.

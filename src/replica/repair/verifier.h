@@ -75,6 +75,7 @@ class Verifier {
   void run(const std::vector<Group*>& held);
   bool await_repair(std::vector<Group*> incomplete);
   bool check_files();
+  void check_inline_bodies();
   bool read_all();
   Result<Census> take_census(Group& group);
   Census check(Group& group);

@@ -45,7 +45,34 @@ def flip_row_of(node: Node, key: str, size: int) -> None:
         flip(path, read(path).index(etag))
 
 
+def flip_body_of(node: Node, key: str, size: int) -> None:
+    part = body_of(key, size)[500:600]
+    for path in glob.glob(f"{node.data}/segments/*") + glob.glob(f"{node.data}/wal/*"):
+        if part in read(path):
+            flip(path, read(path).index(part))
+
+
 class Cluster(Drill):
+    def test_a_small_body_that_salvage_has_not_found_comes_from_the_other_nodes(self) -> None:
+        self.fill(3, SHORT_LOG, SMALL)
+        self.stop()
+        first, *others = self.world.nodes
+        flip_body_of(first, "small-010", 2000)
+        for node in self.world.nodes:
+            flip_row_of(node, "small-020" if node is first else "small-150", 2000)
+            os.remove(os.path.join(node.data, "kv", "CURRENT"))
+        sources = []
+        for node in others:
+            copy = shutil.copytree(node.data, node.data + ".metadata", ignore=shutil.ignore_patterns("segments"))
+            sources += ["--from", copy]
+        self.assertIn('not restored: "drill/small-010"', self.salvage(first, *sources, others=False).stdout)
+        self.world.cluster.start()
+        self.wait_for("a damaged store stays", lambda: not any(map(set_aside, others)))
+        self.wait_for("the first node is not complete", lambda: admin(first, "repair").returncode == 0)
+        self.assertEqual(self.unreadable(), [])
+        self.stop()
+        self.assert_all_bodies_on_all_disks()
+
     def test_one_bit_in_the_largest_table_of_each_node(self) -> None:
         self.fill(3, {"cluster.shards": "8"}, {f"key-{n}": 3 << 20 for n in range(10)})
         self.stop()
@@ -298,6 +325,19 @@ class SingleNode(Drill):
         self.assertEqual(done.returncode, 1)
         self.assertEqual([line for line in done.stdout.splitlines() if "not restored" in line],
                          ['  not restored: "drill/large-1"'])
+
+    def test_a_small_body_that_salvage_has_not_found_is_named_until_it_is_replaced(self) -> None:
+        self.fill(1, SHORT_LOG, SMALL)
+        self.stop()
+        node = self.world.nodes[0]
+        flip_body_of(node, "small-010", 2000)
+        self.assertIn('not restored: "drill/small-010"', self.salvage(node).stdout)
+        self.assertEqual(self.salvage(node, "--discard", others=False).returncode, 0)
+        self.world.cluster.start()
+        self.assertIn("drill/small-010 is damaged", admin(node, "repair").stdout)
+        self.wait_for("doctor does not say so", lambda: "objects_damaged" in admin(node, "doctor").stdout)
+        self.world.s3().put_object(Bucket="drill", Key="small-010", Body=body_of("small-010", 2000))
+        self.wait_for("it is still named", lambda: admin(node, "verify").returncode == 0)
 
     def test_entries_behind_a_hole_in_the_log_are_restored(self) -> None:
         self.fill(1, {"cluster.shards": "1"}, dict(list(SMALL.items())[:20]))
