@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <utility>
 
 #include "base/hash/digest.h"
@@ -113,14 +114,14 @@ std::string BodyFinder::read_part(const FileName& name, uint64_t offset, uint64_
   return bytes;
 }
 
-std::optional<Blob> BodyFinder::assemble(const bodies::BodyKey& body) {
+std::optional<Blob> BodyFinder::assemble(const bodies::BodyKey& body, Records records) {
   const auto on_read = [this](const Status& status) { note_obstacle(status); };
   const auto offer = [&](const bodies::PieceKey& piece, const KvBodyStore::Accept& accept) {
     for (const DataDirectory& directory : directories_) {
       if (directory.stores->offer(piece, accept, on_read)) return true;
     }
-    const auto [first, last] = places_of(body).pieces.equal_range({body.n, piece.piece});
-    return std::any_of(first, last, [&](const auto& found) {
+    if (records == Records::kNone) return false;
+    const auto is_accepted = [&](const auto& found) {
       const Record& record = found.second;
       auto value = record.data.read();
       note_obstacle(value.status());
@@ -129,26 +130,66 @@ std::optional<Blob> BodyFinder::assemble(const bodies::BodyKey& body) {
                                          KvBodyStore::kHeaderBytes + KvBodyStore::kPieceBytes);
       }
       return value.ok() && accept(*value);
-    });
+    };
+    const auto [first, last] = places_of(body).pieces.equal_range({body.n, piece.piece});
+    const std::ranges::subrange all(first, last);
+    return records == Records::kOldest
+               ? std::ranges::any_of(all, is_accepted)
+               : std::ranges::any_of(all | std::views::reverse, is_accepted);
   };
   auto bytes = KvBodyStore::assemble(body, offer);
   if (!bytes.ok()) return std::nullopt;
   return std::move(*bytes);
 }
 
+std::optional<Blob> BodyFinder::logged_body(const FileSpan& command, const Owner& owner) {
+  const Result<std::string> bytes = command.read();
+  note_obstacle(bytes.status());
+  return body_in(bytes, owner);
+}
+
+bool BodyFinder::contradicts_rows(const bodies::BodyKey& key, const Blob& bytes) const {
+  kv::Batch pieces;
+  DRUMLIN_CHECK_OK(KvBodyStore().put(key, bytes, pieces));
+  for (uint32_t piece = 0; piece < pieces.changes().size(); ++piece) {
+    const std::string value = pieces.changes()[piece].value->joined();
+    std::vector<bool> matches;
+    for (const DataDirectory& directory : directories_)
+      matches.append_range(directory.stores->compare_with_rows({key, piece}, value));
+    if (!matches.empty() && !std::ranges::contains(matches, true)) return true;
+  }
+  return false;
+}
+
+// Not every ETag is the MD5 of the stored bytes. Without that, the last one that was written has
+// replaced the others.
+std::optional<Blob> BodyFinder::searched_body(const bodies::BodyKey& key, const Owner& owner) {
+  std::vector<Blob> found;
+  const auto add = [&](std::optional<Blob> body) {
+    if (body && body->size() == owner.size && !contradicts_rows(key, *body))
+      found.push_back(std::move(*body));
+  };
+  const Places& places = places_of(key);
+  if (!places.pieces.empty()) {
+    add(assemble(key, Records::kNewest));
+    add(assemble(key, Records::kOldest));
+  }
+  for (const FileSpan& command : places.commands | std::views::reverse)
+    add(logged_body(command, owner));
+  if (found.empty()) return std::nullopt;
+  const auto exact =
+      std::ranges::find(found, owner.etag, [](const Blob& each) { return hex(md5(each.view())); });
+  return exact == found.end() ? found.front() : *exact;
+}
+
 std::optional<Blob> BodyFinder::inline_body(const Owner& owner, const ShardLog& log) {
   const bodies::BodyKey key{owner.body.shard, ShardRows::kGeneration, owner.body.index,
                             owner.body.ordinal};
-  if (auto body = assemble(key); body && body->size() == owner.size) return body;
-  std::vector<FileSpan> commands = places_of(key).commands;
-  const auto entry = log.entries.find(LogIndex(key.index));
-  if (entry != log.entries.end()) commands.push_back(entry->second.command);
-  // Of several entries with this index, the one that was written last has replaced the others.
-  for (auto command = commands.rbegin(); command != commands.rend(); ++command) {
-    const Result<std::string> bytes = command->read();
-    note_obstacle(bytes.status());
-    if (auto body = body_in(bytes, owner)) return body;
+  if (auto body = assemble(key, Records::kNone); body && body->size() == owner.size) return body;
+  if (const auto entry = log.entries.find(LogIndex(key.index)); entry != log.entries.end()) {
+    if (auto body = logged_body(entry->second.command, owner)) return body;
   }
+  if (auto body = searched_body(key, owner)) return body;
   // A body with its own file had its checksums in its rows. An encrypted body is checked when it is
   // decrypted.
   for (const FileName& file : places_of(key).files) {
@@ -240,7 +281,8 @@ std::optional<shard::LargeBody> BodyFinder::describe(uint32_t shard, uint64_t nu
 Status BodyFinder::search_files() {
   for (const DataDirectory& directory : directories_) {
     BlockingDisk& disk = *directory.disk;
-    DRUMLIN_ASSIGN(const std::vector<DirEntry> segments, entries_of(disk, "segments"));
+    DRUMLIN_ASSIGN(std::vector<DirEntry> segments, entries_of(disk, "segments"));
+    std::ranges::sort(segments, {}, &DirEntry::name);  // which is the order of their age
     for (const DirEntry& segment : segments) {
       if (!segment.is_directory) DRUMLIN_TRY(search_segment(disk, "segments/" + segment.name));
     }

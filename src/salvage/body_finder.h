@@ -4,6 +4,9 @@
 // Most bodies are found through their rows or in the log. For the others, search_files() reads all
 // body files, which needs no rows: a segment holds the key of each value, and the name of a body's
 // own file contains its number. All calls block.
+//
+// An inline body is named by the index of its entry, and the files may also have that of an entry
+// which was lost or replaced. So what a search finds must not contradict a row.
 #pragma once
 
 #include <map>
@@ -71,7 +74,11 @@ class BodyFinder {
                           uint32_t number) const;
   void note_obstacle(const Status& status);
   std::string read_part(const FileName& name, uint64_t offset, uint64_t length);
-  std::optional<Blob> assemble(const bodies::BodyKey& body);
+  enum class Records : uint8_t { kNone, kNewest, kOldest };  // for pieces that no row leads to
+  std::optional<Blob> assemble(const bodies::BodyKey& body, Records records = Records::kNewest);
+  std::optional<Blob> logged_body(const FileSpan& command, const Owner& owner);
+  bool contradicts_rows(const bodies::BodyKey& key, const Blob& bytes) const;
+  std::optional<Blob> searched_body(const bodies::BodyKey& key, const Owner& owner);
   const Places& places_of(const bodies::BodyKey& body) const;
   std::optional<Blob> missed(const bodies::BodyKey& body);
   Status search_segment(BlockingDisk& disk, const std::string& path);

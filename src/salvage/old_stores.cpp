@@ -64,6 +64,15 @@ std::vector<std::string> OldStores::rows_of(const bodies::PieceKey& piece,
   return rows;
 }
 
+std::vector<bool> OldStores::compare_with_rows(const bodies::PieceKey& piece,
+                                               std::string_view value) const {
+  std::vector<bool> out;
+  for (const std::string& row : rows_of(piece)) {
+    if (values_ != nullptr && values_->is_row(row)) out.push_back(values_->matches(row, value));
+  }
+  return out;
+}
+
 bool OldStores::offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept,
                       const OnRead& on_read) const {
   return std::ranges::any_of(rows_of(piece, on_read), [&](const std::string& row) {

@@ -33,6 +33,8 @@ class OldStores {
   using OnRead = std::function<void(const Status&)>;
   // The stores' values for the key of this piece, in any generation. Unreadable rows are left out.
   std::vector<std::string> rows_of(const bodies::PieceKey& piece, const OnRead& on_read = {}) const;
+  // For each of these that refers to a file, whether it has the checksum of this value.
+  std::vector<bool> compare_with_rows(const bodies::PieceKey& piece, std::string_view value) const;
   // As bodies::KvBodyStore::Candidates.
   bool offer(const bodies::PieceKey& piece, const bodies::KvBodyStore::Accept& accept,
              const OnRead& on_read = {}) const;

@@ -339,6 +339,28 @@ class SingleNode(Drill):
         self.world.s3().put_object(Bucket="drill", Key="small-010", Body=body_of("small-010", 2000))
         self.wait_for("it is still named", lambda: admin(node, "verify").returncode == 0)
 
+    def test_the_body_of_a_lost_entry_does_not_stand_in_for_that_of_its_successor(self) -> None:
+        keys = list(SMALL)
+        self.fill(1, SHORT_LOG | {"cluster.shards": "1", "storage.sync": "never"}, dict.fromkeys(keys[:100], 2000))
+        node = self.world.nodes[0]
+        s3 = self.world.s3(retries=5)
+        # A power cut takes 20 writes from the log and the store, but not from their segment.
+        node.signal(signal.SIGSTOP)
+        after_cut = shutil.copytree(node.data, node.data + ".cut")
+        node.signal(signal.SIGCONT)
+        for n in range(20):
+            s3.put_object(Bucket="drill", Key=f"lost-{n}", Body=body_of(f"lost-{n}", 2000))
+        self.stop()
+        shutil.copytree(f"{node.data}/segments", f"{after_cut}/segments", dirs_exist_ok=True)
+        shutil.rmtree(node.data)
+        os.rename(after_cut, node.data)
+        self.world.cluster.start()
+        for key in keys[100:]:
+            s3.put_object(Bucket="drill", Key=key, Body=body_of(key, 2000))
+        self.stop()
+        flip_body_of(node, "small-103", 2000)
+        self.assertIn('not restored: "drill/small-103"', self.salvage(node).stdout)
+
     def test_entries_behind_a_hole_in_the_log_are_restored(self) -> None:
         self.fill(1, {"cluster.shards": "1"}, dict(list(SMALL.items())[:20]))
         node = self.world.nodes[0]
