@@ -59,7 +59,22 @@ bool Rebuilder::is_due(const Target& target, const Epochs& epochs) const {
   return epochs.contains(NodeId(target.node)) && compared_.at(target).valid_until <= context_.now();
 }
 
+// Only a salvage loses a set, so there are no new ones while this node leads.
+Status Rebuilder::count_bodies_without_set() {
+  const Instant began = context_.now();
+  if (began < count_again_) return {};
+  Services& services = context_.parts.services;
+  DRUMLIN_ASSIGN(bodies_without_set_,
+                 read_state(services, context_.group, shard::count_bodies_without_set));
+  count_again_ = bodies_without_set_ == 0
+                     ? kNever
+                     : began + check_interval(services.options.fragment_check,
+                                              context_.now() - began, services.cluster.shards());
+  return {};
+}
+
 Status Rebuilder::compare(const Epochs& epochs) {
+  DRUMLIN_TRY(count_bodies_without_set());
   const std::vector<Target> all = targets();
   std::erase_if(compared_,
                 [&](const auto& each) { return std::ranges::count(all, each.first) == 0; });
@@ -245,6 +260,7 @@ std::set<NodeId> Rebuilder::changed_since(const Health& health, const Epochs& ep
 
 Rebuilder::Health Rebuilder::health(const Epochs& epochs) const {
   Health out;
+  out.degraded = out.unreadable = bodies_without_set_;
   for (const shard::StripeSet& set : context_.stripes.sets) {
     size_t down = 0;
     std::vector<const std::set<uint64_t>*> missing;

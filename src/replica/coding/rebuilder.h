@@ -68,6 +68,7 @@ class Rebuilder {
   bool is_holder(const Target& target) const;
   bool is_current(const Target& target, const Epochs& epochs) const;
   bool is_due(const Target& target, const Epochs& epochs) const;
+  Status count_bodies_without_set();
   void fill_queue();
   Status rebuild(uint64_t number, uint64_t& bytes);
   Status restore(const CodedBodyPtr& body, const Target& target);
@@ -79,6 +80,8 @@ class Rebuilder {
   Instant retry_at_{};                             // of the bodies that were not restored
   Instant switch_at_{};
   bool compares_all_ = false;
+  uint64_t bodies_without_set_ = 0;
+  Instant count_again_{};  // of these
   observe::Counter& rebuilt_;
 };
 

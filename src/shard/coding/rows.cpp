@@ -115,4 +115,13 @@ Result<Stripes> count_stripes(const kv::View& view, const Keys& keys) {
   return out;
 }
 
+Result<uint64_t> count_bodies_without_set(const kv::View& view, const Keys& keys) {
+  DRUMLIN_ASSIGN(const Stripes stripes, read_stripes(view, keys));
+  uint64_t out = 0;
+  DRUMLIN_TRY(each_coded_body(view, keys, [&](const LargeBody& body, bool retired) {
+    if (!retired && stripes.find(body.coding.set) == nullptr) ++out;
+  }));
+  return out;
+}
+
 }  // namespace drumlin::shard

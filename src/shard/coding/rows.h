@@ -47,5 +47,7 @@ Status each_coded_body(const kv::View& view, const Keys& keys,
 // The stripe sets with the counts that follow from the rows of the bodies. A body whose set was
 // lost in a salvage is left out.
 Result<Stripes> count_stripes(const kv::View& view, const Keys& keys);
+// The number of those bodies, none of which can be read.
+Result<uint64_t> count_bodies_without_set(const kv::View& view, const Keys& keys);
 
 }  // namespace drumlin::shard

@@ -119,6 +119,16 @@ TEST_F(CodingTest, CodingAgainRetiresTheFormerFragments) {
 }
 
 // Files are deleted because of these entries, so a power cut must not take them.
+TEST_F(CodingTest, ABodyWhoseSetWasLostInASalvageIsCounted) {
+  const uint64_t body = put_body("k");
+  ASSERT_EQ(finish(begin().version, body), Code::kOk);
+  EXPECT_EQ(count_bodies_without_set(r.kv, r.shard.keys()).value(), 0U);
+  kv::Batch loss;
+  loss.remove(r.shard.keys().stripes());
+  ASSERT_TRUE(r.kv.write(loss, kv::Access::kBlocking).ok());
+  EXPECT_EQ(count_bodies_without_set(r.kv, r.shard.keys()).value(), 1U);
+}
+
 TEST(CodingCommands, AreSyncedUnderEveryPolicy) {
   const auto is_synced = [](Payload payload) {
     Command command;
