@@ -104,6 +104,10 @@ TimeRange ClusterTime::range(const Clock& clock, WallTime time) const {
   return bounds_.get().range(clock.now(), time);
 }
 
+WallTime ClusterTime::reached(const Clock& clock, WallTime time) const {
+  return bounds_.get().reached(clock.now(), time);
+}
+
 WallTime ClusterTime::without_last_step(const Clock& clock, WallTime time) const {
   return bounds_.get().without_last_step(clock.now(), time);
 }

@@ -54,6 +54,7 @@ class ClusterTime {
 
   // These are as TimeBounds', which has seen each look(). `time`: of now().
   TimeRange range(const Clock& clock, WallTime time) const;
+  WallTime reached(const Clock& clock, WallTime time) const;
   WallTime without_last_step(const Clock& clock, WallTime time) const;
   bool has_counted_its_stop() const { return bounds_.get().has_counted_its_stop(); }
   // Whether the earliest time lacks the last stop only until the other clocks have answered, which

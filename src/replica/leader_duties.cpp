@@ -102,6 +102,11 @@ TimeRange EntryClock::range(WallTime time) const {
   return clocks->range(shard_.services.runtime.clock(), time);
 }
 
+WallTime EntryClock::time_reached(WallTime time) const {
+  const ClusterTime* const clocks = shard_.loop.clocks();
+  return clocks != nullptr ? clocks->reached(shard_.services.runtime.clock(), time) : time;
+}
+
 WallTime EntryClock::measure(WallTime reached) {
   // An entry of a former leader that is not applied yet may have begun a span at a lower instant
   // than this node has measured.
@@ -128,9 +133,10 @@ shard::EntryTime EntryClock::now() {
     // A standby takes its instant back (LogTime::pass_at_standby), and measures anew afterwards.
     const bool standby = shard_.applier.site().role == shard::SiteRole::kStandby;
     if (standby) term_ = Term();
-    // After a step back, `latest` is the counted time. Without it, an idle shard would begin new
-    // lives at the time of its last entry.
-    const WallTime instant = standby ? earliest : measure(latest > time.time ? latest : earliest);
+    // After a step back, the counted time is later. Without it, an idle shard would begin new lives
+    // at the time of its last entry.
+    const WallTime reached = latest > time.time ? time_reached(time.time) : earliest;
+    const WallTime instant = standby ? earliest : measure(reached);
     if (earliest != out.stamp || instant - out.stamp > kUsualSkew) out.doubt = {earliest, instant};
   }
   if (shard_.services.watch != nullptr && shard_.loop.clocks() != nullptr)

@@ -89,6 +89,7 @@ class EntryClock final : public LeaderDuty {
  private:
   ClusterTime::Now cluster_time() const;
   TimeRange range(WallTime time) const;
+  WallTime time_reached(WallTime time) const;
   WallTime measure(WallTime reached);
 
   Term term_;  // in which `instant_` is measured

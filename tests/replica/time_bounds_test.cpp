@@ -170,6 +170,13 @@ TEST_F(TimeBoundsTest, WithoutARecordTheLaterOfTwoClocksEndsAccess) {
   EXPECT_EQ(errors(0s).second, 0s);
 }
 
+TEST_F(TimeBoundsTest, TheLaterOfTwoClocksAddsNothingToAges) {
+  bounds.resume(now, {truth() - 1min});
+  bounds.observe(now, {truth(), truth() + 12h}, Witnesses::kMajority);
+  for (const Duration own : {0h, 12h, -12h})
+    EXPECT_EQ(bounds.reached(now, truth() + own), truth());
+}
+
 TEST_F(TimeBoundsTest, ANewNodeSharesTheDoubtOfTheOthers) {
   show(kYear, 1s);
   bounds.share_doubt(now, truth() + kYear + 1s);

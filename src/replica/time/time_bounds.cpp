@@ -86,6 +86,13 @@ void TimeBounds::share_doubt(Instant now, WallTime counted_elsewhere) {
     count(counted_elsewhere - now.time_since_epoch());
 }
 
+WallTime TimeBounds::reached(Instant now, WallTime time) const {
+  TimeBounds undisputed = *this;
+  if (undisputed.assumed_) undisputed.assumed_->latest = undisputed.assumed_->earliest;
+  const auto [earliest, latest] = undisputed.range(now, time);
+  return latest > time ? latest : earliest;
+}
+
 WallTime TimeBounds::without_last_step(Instant now, WallTime time) const {
   const WallTime earliest = range(now, time).earliest;
   return earliest < time ? earliest : time - last_step_;

@@ -67,6 +67,10 @@ class TimeBounds {
   // are exactly that time.
   TimeRange range(Instant now, WallTime time) const;
 
+  // The time up to which ages may be counted: the counted time after a step back, and otherwise the
+  // earliest. Unlike the latest, it ignores a clock that only some of the nodes have.
+  WallTime reached(Instant now, WallTime time) const;
+
   // `time`, less the step forward that is in doubt, or else less the last one that has counted.
   WallTime without_last_step(Instant now, WallTime time) const;
 

@@ -10,11 +10,11 @@ import unittest.mock
 import botocore.auth
 import botocore.exceptions
 from support.api import call_api
-from support.clocks import COUNT, HOUR_S, YEAR_S, WithClocks
+from support.clocks import COUNT, HOUR_S, YEAR_S, ShiftedNode, WithClocks
 from support.health import conditions
 from support.world import REGION, new_client
 
-from growing import wait_until  # isort: skip
+from growing import view, wait_until  # isort: skip
 
 
 class Back(WithClocks):
@@ -79,6 +79,24 @@ class Forward(WithClocks):
         self.assert_nothing_has_ended()
         self.await_condition(nodes[0], "clock_wrong", "no majority")
         self.assert_nothing_has_ended()
+        self.done()
+
+    def start_beside_a_fast_clock(self, nodes: list[ShiftedNode]) -> None:
+        """Node 3 is down, and node 1 cannot tell the error of node 2 from an ordinary stop."""
+        self.stop(nodes[2])
+        nodes[1].shift(12 * HOUR_S)
+        self.restart(0, nodes[0])
+        self.await_condition(nodes[0], "clock_wrong", "no majority")
+
+    def test_a_disputed_clock_ends_no_life(self) -> None:
+        nodes = self.begin(3, {"timers.leader_balance_ms": "1000"})
+        for number in range(COUNT):
+            self.call(204, "PUT", f"/v1/kv/values/hour-{number}?ttl=1h", b"x")
+        self.start_beside_a_fast_clock(nodes)
+        wait_until("node 1 leads a shard", lambda: 1 in [shard["leader"] for shard in view(nodes[0])["shards"][1:]])
+        self.write_short_lives()
+        self.await_short_lives()
+        self.assertEqual(self.found("/v1/kv/values/hour-"), COUNT)
         self.done()
 
     def test_two_of_three_clocks_jump_for_a_while(self) -> None:
