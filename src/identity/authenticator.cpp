@@ -393,7 +393,8 @@ std::string Authenticator::issue(auth::Session& session, Duration lifetime,
   if (session.issued == WallTime()) session.issued = now();
   session.begins = latest();
   session.expires = session.begins + lifetime;
-  session.doubted_step = std::max(now() - earliest(), Duration(0));
+  session.doubted_step =
+      std::max(session.begins - time_of(store::GetTime::Which::kReached), Duration(0));
   if (!session.sealed_by) session.sealed_by = root_->issuing();
   const std::string nonce = runtime_.secure_bytes(kAeadNonceBytes);
   return tokens_.seal(session, nonce, use);

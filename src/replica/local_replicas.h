@@ -54,7 +54,8 @@ class LocalReplicas {
     const WallTime now = cluster_time(clock);
     return {now, now};
   }
-  // As ClusterTime::without_last_step(). Any reactor may call it too.
+  // As ClusterTime::reached() and without_last_step(). Any reactor may call them too.
+  virtual WallTime time_reached(const Clock& clock) const { return cluster_time(clock); }
   virtual WallTime time_without_last_step(const Clock& clock) const { return cluster_time(clock); }
 
   // As Requests' (transport/requests.h). They yield.

@@ -139,6 +139,9 @@ class ReplicaSet : public LocalReplicas, private Loop {
   TimeRange time_range(const Clock& clock) const override {
     return clocks_.range(clock, cluster_time(clock));
   }
+  WallTime time_reached(const Clock& clock) const override {
+    return clocks_.reached(clock, cluster_time(clock));
+  }
   WallTime time_without_last_step(const Clock& clock) const override {
     return clocks_.without_last_step(clock, cluster_time(clock));
   }

@@ -45,6 +45,7 @@ WallTime time_for(const store::GetTime& request, const replica::LocalReplicas& l
   using Which = store::GetTime::Which;
   if (request.which == Which::kAgreed) return local.cluster_time(clock);
   if (request.which == Which::kWithoutLastStep) return local.time_without_last_step(clock);
+  if (request.which == Which::kReached) return local.time_reached(clock);
   const replica::TimeRange range = local.time_range(clock);
   return request.which == Which::kEarliest ? range.earliest : range.latest;
 }

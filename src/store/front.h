@@ -51,6 +51,7 @@ struct GetTime {
     kLatest,    // for whatever grants access
     // Without the last step forward, whether that is in doubt or has counted.
     kWithoutLastStep,
+    kReached,  // the latest, without what may yet be taken back
   };
   Which which = Which::kAgreed;
 };

@@ -177,6 +177,14 @@ TEST_F(TimeBoundsTest, TheLaterOfTwoClocksAddsNothingToAges) {
     EXPECT_EQ(bounds.reached(now, truth() + own), truth());
 }
 
+TEST_F(TimeBoundsTest, TheLeadOfADisputedClockIsAStepUntilItIsOutvoted) {
+  bounds.resume(now, {truth() - 1min});
+  bounds.observe(now, {truth(), truth() + 12h}, Witnesses::kMajority);
+  EXPECT_EQ(bounds.without_last_step(now, truth()), truth() - 12h);
+  show(0s, 1s);
+  EXPECT_EQ(bounds.without_last_step(now, truth()), truth());
+}
+
 TEST_F(TimeBoundsTest, ANewNodeSharesTheDoubtOfTheOthers) {
   show(kYear, 1s);
   bounds.share_doubt(now, truth() + kYear + 1s);

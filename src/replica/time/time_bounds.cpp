@@ -94,8 +94,8 @@ WallTime TimeBounds::reached(Instant now, WallTime time) const {
 }
 
 WallTime TimeBounds::without_last_step(Instant now, WallTime time) const {
-  const WallTime earliest = range(now, time).earliest;
-  return earliest < time ? earliest : time - last_step_;
+  const Duration in_doubt = range(now, time).latest - reached(now, time);
+  return time - (in_doubt > Duration(0) ? in_doubt : last_step_);
 }
 
 TimeRange TimeBounds::range(Instant now, WallTime time) const {

@@ -71,7 +71,8 @@ class TimeBounds {
   // earliest. Unlike the latest, it ignores a clock that only some of the nodes have.
   WallTime reached(Instant now, WallTime time) const;
 
-  // `time`, less the step forward that is in doubt, or else less the last one that has counted.
+  // `time`, less the step forward that is in doubt, or else less the last one that has counted. The
+  // lead of a disputed clock is such a step.
   WallTime without_last_step(Instant now, WallTime time) const;
 
   // A large step that does not count yet.

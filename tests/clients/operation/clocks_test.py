@@ -99,6 +99,22 @@ class Forward(WithClocks):
         self.assertEqual(self.found("/v1/kv/values/hour-"), COUNT)
         self.done()
 
+    def test_a_disputed_clock_prolongs_no_session(self) -> None:
+        nodes = self.begin(3)
+        self.start_beside_a_fast_clock(nodes)
+        keys = self.world.cluster.keys
+        sts = new_client("sts", endpoint_url=nodes[0].s3, region_name=REGION, aws_access_key_id=keys["access_key"],
+                         aws_secret_access_key=keys["secret_key"])
+        given = sts.get_session_token(DurationSeconds=HOUR_S)["Credentials"]
+        s3 = new_client("s3", endpoint_url=nodes[0].s3, region_name=REGION, aws_access_key_id=given["AccessKeyId"],
+                        aws_secret_access_key=given["SecretAccessKey"], aws_session_token=given["SessionToken"])
+        s3.list_buckets()
+        self.restart(12 * HOUR_S, *nodes[:2])  # as if those hours had passed
+        then = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=12)
+        with unittest.mock.patch.object(botocore.auth, "get_current_datetime", lambda: then):
+            self.assertRaisesRegex(botocore.exceptions.ClientError, "ExpiredToken", s3.list_buckets)
+        self.done()
+
     def test_two_of_three_clocks_jump_for_a_while(self) -> None:
         nodes = self.begin(3)
         self.write_short_lives()
