@@ -110,8 +110,8 @@ DamageRecord::Entries DamageRecord::current() const {
   Entries out = unchecked_;
   const bool has_all_pieces = add_to_record(repair_.damaged_pieces(), out.pieces);
   const bool has_all_files = add_to_record(services_.files->damaged(), out.files);
-  if (!has_all_pieces || !has_all_files || !services_.kv.upkeep().damage().ok())
-    out.needs_scrub = true;
+  const bool has_unlisted = repair_.has_absent() || !services_.kv.upkeep().damage().ok();
+  if (!has_all_pieces || !has_all_files || has_unlisted) out.needs_scrub = true;
   return out;
 }
 
