@@ -116,7 +116,9 @@ Result<std::string> follow_target(Runtime& runtime, const Settings& settings,
 void print_promotion(const schema::Site& site) {
   fmt::print("promoted: this cluster takes writes, and equals the former primary at {}\n",
              rfc3339(site.as_of));
-  if (site.measured != WallTime()) {
+  if (site.measured != WallTime() && site.measured < site.as_of) {
+    fmt::print("the former primary may have taken changes since\n");
+  } else if (site.measured != WallTime()) {
     fmt::print("at {} the former primary had {} later changes; it may have taken more since\n",
                rfc3339(site.measured), site.waiting_changes.value_or(0));
   }
