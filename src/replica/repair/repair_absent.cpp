@@ -53,7 +53,8 @@ Status settle_fetched_bodies(Services& services, const shard::Keys& keys, LogInd
 
 void Repair::look_for_absent(uint32_t shard, Duration delay) {
   if (!services_.kv.durable()) return;
-  absent_due_.try_emplace(shard, after(services_.runtime.clock(), delay));
+  Instant& due = absent_due_.try_emplace(shard, kNever).first->second;
+  due = std::min(due, after(services_.runtime.clock(), delay));
   absent_wanted_.notify_one();
 }
 

@@ -37,6 +37,9 @@ struct Bodies final : bodies::BodyStore {
     ++reads;
     return store.read(id, first, count, view);
   }
+  Result<Blob> collect(const bodies::BodyKey& id, const Candidates& candidates) const override {
+    return store.collect(id, candidates);
+  }
   bodies::KvBodyStore store;
   mutable size_t reads = 0;
 };
