@@ -16,11 +16,11 @@ namespace drumlin::sim {
 namespace {
 
 // These drills demand no speed: if a step takes longer, they end without a verdict.
-constexpr Duration kReceiptPatience = 20s;
+constexpr Duration kReceiptTimeout = 20s;
 constexpr Duration kTimeToCopyMarker = 6s;
 
 bool comes_true(SiteClient& client, const std::function<bool()>& holds) {
-  const Instant end = after(client.runtime().clock(), kReceiptPatience);
+  const Instant end = after(client.runtime().clock(), kReceiptTimeout);
   for (; client.runtime().clock().now() < end; client.pause(500ms)) {
     if (holds()) return true;
   }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kPendingPoll = 10ms;
 // Copying the sources may have used up the time of the request.
-constexpr Duration kLeastTimeToFind = 1s;
+constexpr Duration kMinTimeToFind = 1s;
 
 // Checks that a caller may get a stored answer. Names belong to users, so the first attempt may
 // have come with a wider key or session.
@@ -91,7 +91,7 @@ Result<store::Transacted> TransactionRequests::first_answer_or(const Status& fai
                                                                const store::Call& call) {
   using State = store::FoundTransaction::State;
   if (!request.name || !seems_final(failure)) return failure;
-  const store::Call finding{std::max(call.deadline, after(runtime_.clock(), kLeastTimeToFind)),
+  const store::Call finding{std::max(call.deadline, after(runtime_.clock(), kMinTimeToFind)),
                             call.access};
   store::FindTransaction find{request.name};
   for (;;) {

@@ -241,6 +241,12 @@ std::vector<Holed> logs_with_holes() {
        3,
        {1},
        std::nullopt},
+  };
+}
+
+// The beginning of these logs is not their first entry.
+std::vector<Holed> logs_with_a_later_start() {
+  return {
       {"the kv is lost: what the log rests on is elsewhere",
        {mark(5, 1), record(1, 6, 1)},
        ended(7, 1),
@@ -304,6 +310,7 @@ std::vector<Holed> logs_of_a_mark() {
 
 TEST(RecoveredLogs, AHoleCostsOnlyWhatTheKvHasNot) {
   std::vector<Holed> all = logs_with_holes();
+  all.append_range(logs_with_a_later_start());
   for (Holed& holed : logs_of_a_mark())
     all.push_back(std::move(holed));
   for (const Holed& holed : all) {
