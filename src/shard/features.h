@@ -137,7 +137,7 @@ inline constexpr uint32_t kCountedVersions = 32;     // DeleteIf::place, SetLabe
 inline constexpr uint32_t kCheckedAborts = 32;       // of uploads, against the epoch of the bucket
 inline constexpr uint32_t kCalendarYears = 32;       // Retention::years
 inline constexpr uint32_t kUnstoredLockRefusals = 32;  // under the id of a request
-inline constexpr uint32_t kRestoredAges = 32;        // NewVersion::ages_from_now
+inline constexpr uint32_t kRestoredAges = 32;          // NewVersion::ages_from_now
 inline constexpr uint32_t kNewestLevel = kFeatures.size() - 1;
 
 // Why a node that knows levels up to `known` cannot serve a shard at `level`.
