@@ -5,7 +5,8 @@ add_link_options(-static-libstdc++ -static-libgcc LINKER:--gc-sections)
 # Cold rooms are half of our code, and two fifths smaller this way. They cannot use the precompiled header then, so
 # other builds keep -O1. With -Os, GCC aligns functions only for this flag.
 if(DRUMLIN_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  set(DRUMLIN_COLD_FLAGS -Os -fmin-function-alignment=16 -Wno-invalid-pch)
+  set(DRUMLIN_COLD_FLAGS -Os -fmin-function-alignment=16)
+  set(CMAKE_PCH_WARN_INVALID OFF)
 endif()
 
 # These two have no archive, but headers that contain the whole implementation.
