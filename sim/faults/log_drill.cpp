@@ -16,7 +16,7 @@
 namespace drumlin::sim {
 namespace {
 
-// A step that takes too long ends the drill, and is no violation by itself.
+// A step of the preparation that takes too long ends the drill, and is no violation.
 class LogDrill {
  public:
   LogDrill(World& world, Cluster& cluster, FaultDriver& faults)
@@ -24,6 +24,7 @@ class LogDrill {
 
   void zero_after_stop(bool to_the_end) {
     const auto node = static_cast<uint32_t>(rng_.between(1, cluster_.nodes()));
+    if (!cluster_.takes_part(node)) return;
     faults_.stop_in_order(1U << (node - 1));
     const bool has_stopped = await([&] { return !cluster_.running(node); });
     const auto block = wal::SuperblockStore::decode(read(node, wal::SuperblockStore::kPath));
@@ -32,8 +33,7 @@ class LogDrill {
         has_stopped && block.ok() && (cluster_.nodes() > 1 ? block->clean : block->all_applied);
     if (strikes) zero_newest_file(node, to_the_end);
     faults_.start(1U << (node - 1));
-    if (!strikes || cluster_.nodes() > 1 || !await([&] { return cluster_.takes_part(node); }))
-      return;
+    if (!strikes || !await_return(node) || cluster_.nodes() > 1) return;
     if (!cluster_.node(node)->parts().data->superblock->get().losses.empty())
       cluster_.verdict().safety("damage", "a node reports lost entries that its store has");
   }
@@ -60,12 +60,20 @@ class LogDrill {
     world_.run_for(100ms);
     flip_last_restart(victim);
     faults_.start(1U << (victim - 1));
+    (void)await_return(victim);
   }
 
  private:
   bool await(const std::function<bool()>& done) {
     const auto ended = [&] { return cluster_.verdict().violated() || done(); };
     return world_.run_until(ended, world_.now() + 20s) && !cluster_.verdict().violated();
+  }
+  // The other checkers excuse a damaged node that refuses to start.
+  bool await_return(uint32_t node) {
+    if (await([&] { return cluster_.takes_part(node); })) return true;
+    if (!cluster_.verdict().violated())
+      cluster_.verdict().safety("damage", "a node does not return after damage to its log");
+    return false;
   }
   std::string read(uint32_t node, const std::string& path) {
     return cluster_.machine(node).disk().cache_read(path, 0, UINT32_MAX);
@@ -121,6 +129,7 @@ class LogDrill {
   void note_damage(uint32_t node, const std::string& path, size_t offset) {
     cluster_.damaged(node);
     world_.counters().both("rot");
+    world_.chaos().reached("sim.log_damaged");
     world_.event(nullptr, "rot", cluster_.machine(node).id().value(), offset, path);
   }
 
@@ -135,7 +144,7 @@ class LogDrill {
       note_damage(node, place->first, place->second);
   }
 
-  // Either the last records and all after them, or the header of a batch and its first record.
+  // Either the last entries and all after them, or the header of a batch and its first record.
   void zero_newest_file(uint32_t node, bool to_the_end) {
     SimDisk& disk = cluster_.machine(node).disk();
     const std::string path = log_files(node).back();
@@ -153,8 +162,16 @@ class LogDrill {
       if (batch->records != 0) batches.emplace_back(at, at + batch->header_bytes());
       at += batch->length;
     }
+    // An orderly stop ends the log with marks, whose loss is harmless.
+    size_t last_entry = 0;
+    wal::each_intact_record(bytes, [&](const wal::Record& each, size_t offset) {
+      if (each.kind != wal::kMark && each.kind != wal::kRestart) last_entry = offset;
+    }).ignore();
+    std::erase_if(batches, [&](const auto& batch) { return batch.first > last_entry; });
     if (batches.empty()) return;
-    const auto [header, record] = to_the_end ? batches.back() : rng_.pick(batches);
+    // Behind the last batch no entry shows how far a shard's log went.
+    const bool takes_last = to_the_end || rng_.chance(2, 3);
+    const auto [header, record] = takes_last ? batches.back() : rng_.pick(batches);
     const size_t first = to_the_end ? record : header;
     const size_t end = to_the_end ? bytes.size() : record + wal::kRecordFixedBytes;
     const auto inode = disk.open(path, OpenMode::kRead).value();
@@ -173,14 +190,20 @@ class LogDrill {
 }  // namespace
 
 bool run_log_drill(World& world, const Plan& plan, Cluster& cluster, FaultDriver& faults) {
-  const bool has_other_losses = loses_data(plan) || plan.sync != LogSync::kAlways ||
-                                plan.oracle + plan.final_repair != 0 || !plan.history.empty();
-  const bool is_plain = plan.kv != KvEngine::kMemory && plan.nodes != 2 &&
-                        plan.old_nodes + plan.older_levels == 0 && !plan.changes_members() &&
-                        plan.standby.empty() && !plan.has_site_clients();
+  // Earlier damage may still be hidden on another node, and later trials count on sound disks.
+  const bool has_other_losses =
+      std::ranges::any_of(plan.faults, &Fault::damages_system_drive) ||
+      plan.has(FaultKind::kDiverge) || plan.sync != LogSync::kAlways || !plan.history.empty() ||
+      plan.oracle + plan.final_repair + plan.damaged_bits + plan.survivor != 0;
+  const bool is_plain = plan.kv != KvEngine::kMemory && plan.old_nodes + plan.older_levels == 0 &&
+                        !plan.has_site_clients();
   if (plan.damaged_log == 0 || has_other_losses || !is_plain) return false;
+  const bool is_alone = cluster.nodes() == 1;
+  for (uint32_t shard = 0; shard < cluster.shards() && !is_alone; ++shard) {
+    if (cluster.replicas_of(shard).size() < 3) return false;
+  }
   LogDrill drill(world, cluster, faults);
-  if (plan.damaged_log == 3) {
+  if (plan.damaged_log == 3 && !is_alone) {
     drill.lose_record_of_snapshot();
   } else {
     drill.zero_after_stop(/*to_the_end=*/plan.damaged_log == 1);

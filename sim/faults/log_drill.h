@@ -1,7 +1,8 @@
 // The drill `damaged_log`: damages the log of one node of a calm cluster, in ways that a flipped
 // bit at a random place hardly ever does. The node must return without an operator.
 //
-// Violations ("damage"): a single node whose store has all entries counts some as lost.
+// Violations ("damage"): the node does not return; a single node whose store has all entries counts
+// some as lost.
 #pragma once
 
 #include "sim/cluster/cluster.h"

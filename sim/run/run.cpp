@@ -394,6 +394,8 @@ class OneRun {
       if (!converge()) return;
     }
     if (stuck() || !restart_all() || !answers() || stuck()) return;
+    const bool damaged = first_.is_complete() && run_log_drill(*world_, plan_, cluster_, faults_);
+    if (damaged && (!answers() || stuck())) return;
     last_trial();
     if (site_clients_ && !verdict_.violated()) compare_sites();
   }
@@ -418,8 +420,6 @@ class OneRun {
       answers();
     } else if (first_.hosts() != nullptr) {
       lose_a_host(first_.hosts()->expendable_host());
-    } else if (run_log_drill(*world_, plan_, cluster_, faults_)) {
-      answers();
     }
   }
 
