@@ -42,7 +42,7 @@ add_executable(drumlin ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
 get_property(hot_rooms GLOBAL PROPERTY DRUMLIN_HOT_ROOMS)
 target_link_libraries(drumlin PRIVATE ${hot_rooms} drumlin_main processor_check)
 if(DRUMLIN_PORTABLE AND DRUMLIN_MOLD AND NOT CMAKE_CROSSCOMPILING)
-  target_link_options(drumlin PRIVATE LINKER:--icf=safe LINKER:-z,pack-relative-relocs)  # for a smaller image
+  target_link_options(drumlin PRIVATE LINKER:--icf=safe)  # for a smaller image
 endif()
 # Sanitizers bring their own allocator.
 if(NOT DRUMLIN_SANITIZE)
