@@ -63,7 +63,7 @@ int open_flags(OpenMode mode) {
 }
 
 // Of a sync: a full disk is no excuse for a second try, as it is for a write.
-Status never_again(Status failed) {
+Status never_again(const Status& failed) {
   return failed.is(Code::kNoSpace) ? Status(Code::kIo, failed.message()) : failed;
 }
 

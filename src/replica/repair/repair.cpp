@@ -576,6 +576,7 @@ Repair::Found Repair::restore(const std::string& key, Instant deadline) {
 }
 
 // Logs the object's name, because only a new upload can repair it.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it yields, so it owns the keys
 void Repair::log_unrepairable(std::vector<std::string> keys) {
   if (keys.empty()) return;
   const auto shard_of = [](const std::string& key) {

@@ -80,7 +80,8 @@ struct Front {
   std::optional<uint64_t> last;
 };
 
-raft::Log log_after(uint64_t index, uint64_t term, std::optional<raft::Membership> members = {}) {
+raft::Log log_after(uint64_t index, uint64_t term,
+                    const std::optional<raft::Membership>& members = {}) {
   raft::Log log(0);
   log.reset(LogIndex(index), Term(term), members);
   return log;
