@@ -82,7 +82,7 @@ class LogDrill {
     return *cluster_.node(node)->parts().replicas->group(shard_);
   }
 
-  // One that has applied an entry of its term. 0: there is none.
+  // Returns a leader of the shard that has applied an entry of its own term, or 0.
   uint32_t leader_besides(uint32_t other) {
     for (uint32_t node = 1; node <= cluster_.nodes(); ++node) {
       if (node == other || !cluster_.takes_part(node)) continue;

@@ -64,7 +64,7 @@ class DataDirectory : public Storage {
   const Config& config_;
   const Hooks& hooks_;
   const membership::LocalRegistry& registry_;
-  bool end_is_damaged_ = false;  // so nobody can say how far the log went
+  bool end_is_damaged_ = false;  // the former end of the log is then unknown
 };
 
 }  // namespace drumlin::node

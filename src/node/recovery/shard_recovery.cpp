@@ -29,7 +29,7 @@ constexpr Duration kRecoveryStepTimeout = 60s;
 constexpr Duration kViewsTimeout = 5s;
 constexpr size_t kRecoveryStepsAtOnce = 8;
 constexpr size_t kRowsOfLockSearch = 100'000;  // in one step
-constexpr Duration kLockSearchTime = 3min;     // of all steps, while the cluster serves nobody
+constexpr Duration kLockSearchTime = 3min;     // for the whole search, which delays recovery
 
 bool is_on_new_disk(const ShardRecovery::Parts& parts, GroupId group) {
   return parts.services.superblock.get().has_loss(group, wal::Loss::Cause::kNewDisk);

@@ -16,9 +16,9 @@
 // snapshot that empties the log is recorded in the same way.
 //
 // A hole that took only marks or restart records may have taken that of a snapshot. The kv has
-// every entry that such a record names, unless it is empty. So the entries on both sides of the hole
-// are joined only if they are of one term, or if the kv ends before them. With an empty kv the hole
-// counts like any other.
+// every entry that such a record names, unless it is empty. So the entries on both sides of the
+// hole are joined only if they are of one term, or if the kv ends before them. With an empty kv the
+// hole counts like any other.
 #pragma once
 
 #include <map>

@@ -288,7 +288,7 @@ Result<store::Draft> CopySources::copy_body(Operation& to, const store::GotObjec
   // All parts of an object are encrypted alike, as the first one that has bytes.
   store::BeginBody begin{to.bucket, to.key, part.number, to.encryption, to.attributes.seal};
   if (begins_seal) begin.seal.reset();
-  // The action of the whole request is none that a policy can name.
+  // Policies cannot name the transaction's own action, so this is authorized as the write.
   const store::Call writing{deadline(), store::access_of(to, call_.access)};
   DRUMLIN_ASSIGN(const store::BegunBody begun, store_.ask(std::move(begin), writing));
   to.attributes.seal = begun.seal;
